@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """The command `make freeze`: writes Tests/Releases/VERSION for a version that has no tag yet."""
-import argparse, base64, lzma, os, re, subprocess, sys, tempfile
+import argparse, base64, copy, lzma, os, re, subprocess, sys, tempfile
 from pathlib import Path
 
 from google.protobuf import text_format
@@ -27,29 +27,38 @@ def recorded(folder, present):
             yield message
 
 
-def written(present):
-    """The messages of samples.txt. A command gets an entry around it."""
-    for kind, text in re.findall(r"(?m)^(\w+) (.*(?:\n .*)*)", (HERE / "samples.txt").read_text()):
-        message = text_format.Parse(text, present.parse(kind))
-        if kind == "Command":
-            entry = present.parse("PoolEntry")
-            entry.command.CopyFrom(message)
-            entry.principal.root = 1
-            message = present.parse("Entry")
-            message.command = entry.SerializeToString()
-        yield message
+def merge(addition, message, present):
+    """Merges a message into the first one of its type. Returns whether there is one."""
+    if message.DESCRIPTOR == addition.DESCRIPTOR:
+        message.MergeFrom(addition)
+        return True
+    if message.DESCRIPTOR.name == "Entry" and message.command:
+        entry = present.parse("PoolEntry", message.command)
+        is_merged = merge(addition, entry, present)
+        message.command = entry.SerializeToString()
+        return is_merged
+    return any(merge(addition, each, present) for field, value in message.ListFields() if field.message_type
+               for each in (value if field.label == field.LABEL_REPEATED else [value]))
+
+
+def completed(samples, present):
+    """A further sample for each line of samples.txt."""
+    for kind, text in re.findall(r"(?m)^(\w+) (.*)", (HERE / "samples.txt").read_text()):
+        addition = text_format.Parse(text, present.parse(kind))
+        yield next(sample for sample in map(copy.deepcopy, samples) if merge(addition, sample, present))
 
 
 def write_records(folder, release):
     """Keeps the whole logs, and the smallest sample of each field."""
     present = schema.Schema()
     used = set()
-    samples = ""
-    for message in sorted([*recorded(folder, present), *written(present)], key=lambda message: message.ByteSize()):
+    samples = []
+    for message in sorted(recorded(folder, present), key=lambda message: message.ByteSize()):
         if new := present.used(message) - used:
             used |= new
-            samples += f"{message.DESCRIPTOR.name} {base64.b64encode(message.SerializeToString()).decode()}\n"
-    pack(release / "samples.xz", samples)
+            samples.append(message)
+    samples += list(completed(samples, present))
+    pack(release / "samples.xz", "".join(f"{each.DESCRIPTOR.name} {base64.b64encode(each.SerializeToString()).decode()}\n" for each in samples))
     pack(release / "logs.xz", "".join(file.read_text() for file in sorted(folder.glob("*.log"))))
 
 
