@@ -33,7 +33,7 @@ export function runningVerdict(view) {
   return { ...facts, tone: running ? "good" : "warn", word: `${digits(running)} of ${digits(view.machines.size)} run` };
 }
 
-/** @param {API.Room} room @param {PoolView} view @returns {Verdict} */
+/** @param {API.FailoverCapacity} room @param {PoolView} view @returns {Verdict} */
 export function failureVerdict(room, view) {
   const { protectedMachines = 0, unprotectedMachines = 0 } = view.pool?.highAvailability ?? {};
   const portions = [

@@ -63,8 +63,9 @@ def test_updates(server, witness, packages):
         return container.shell("dpkg-query --show --showformat='${Version} ' 'ovm*' 'tool*'").split()
 
     expect("is not signed" in refusal(server, next(server.root.glob("srv/apt/dists/*/InRelease")), f"{server.host} --dry-run"), True)
-    # The master comes last, so the failure on the witness must protect it.
-    expect("Hash Sum mismatch" in refusal(server, next(witness.root.glob("srv/apt/pool/*/tool.deb")), "--yes"), True)
+    # The master comes last, so the failure on the other member must protect it.
+    first = witness if server.ovm(f"server show {server.host}")["isMaster"] else server
+    expect("Hash Sum mismatch" in refusal(server, next(first.root.glob("srv/apt/pool/*/tool.deb")), "--yes"), True)
     expect([versions(server), versions(witness)], [["0", "1"], ["0", "1"]])
 
     expect("tool 1 -> 1:2~b1" in server.shell("ovm pool update --no-reboot --yes 2>&1"), True)

@@ -9,12 +9,15 @@ import SimulatedHost
 struct SimulatedPower: PowerPort {
     let host: SimulatedHypervisor
     let directory: DataDirectory
+    let system = SystemPower()
 
     private var mark: String { "\(directory.path)/reboot-required" }
 
     func rebootReasons() async -> [RebootReason] { SystemFile.exists(mark) ? [.packages] : [] }
 
     func update(_ order: UpdateOrder) async -> UpdateOutcome? {
+        // The service of the package has real packages, also with a simulated Xen.
+        if ServiceManager.isPresent, directory.path == "/var/lib/ovm" { return await system.update(order) }
         let waiting = "\(directory.path)/updates"
         guard case .install = order else { return PackageManager.list(from: SystemFile.text(waiting) ?? "") }
         rename(waiting, mark)
