@@ -63,6 +63,9 @@ def test_updates(server, witness, packages):
         return container.shell("dpkg-query --show --showformat='${Version} ' 'ovm*' 'tool*'").split()
 
     expect("is not signed" in refusal(server, next(server.root.glob("srv/apt/dists/*/InRelease")), f"{server.host} --dry-run"), True)
+    witness.shell("! systemd-run --wait --unit=ovm-lease-holder false")
+    expect("The lease holder does not start" in server.shell("! ovm pool update --no-reboot --dry-run 2>&1"), True)
+    witness.shell("systemctl reset-failed ovm-lease-holder")
     # The master comes last, so the failure on the other member must protect it.
     first = witness if server.ovm(f"server show {server.host}")["isMaster"] else server
     expect("Hash Sum mismatch" in refusal(server, next(first.root.glob("srv/apt/pool/*/tool.deb")), "--yes"), True)
