@@ -234,6 +234,8 @@ struct PassthroughTests {
         #expect(scene.state.outlook(ofStarting: machine) == .impossible)
         #expect(scene.state.blockedReason(toStarting: machine)?.code == Message.waitsForRebootedServer.code)
         scene.refuses(.startMachine(id), with: .waitsForRebootedServer, by: .master(PoolScene.one))
+        let findings = AlertCauses(scene.state, at: scene.state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: .zero)
+        #expect(!findings.map(\.cause.message.code).contains(Message.alertMachinesDown.code))
         var spared = scene
         spared.apply(.device(name: "card", .change(PoolScene.card(on: [PoolScene.one]))))
         #expect(spared.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))

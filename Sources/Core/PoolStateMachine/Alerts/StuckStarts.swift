@@ -19,9 +19,14 @@ struct StuckStarts {
                 all.append(stored)
             } else if machine.placement == nil, searchesLeft > 0, state.volumes(of: machine).allSatisfy({ $0.state.job == nil }) {
                 searchesLeft -= 1
-                if state.outlook(ofStarting: machine) == .impossible { all.append(stored) }
+                if state.outlook(ofStarting: machine) == .impossible, !waitsOnPurpose(machine) { all.append(stored) }
             }
         }
+    }
+
+    /// The rolling reboot has a timeout, and an alert of its own.
+    private func waitsOnPurpose(_ machine: VirtualMachine) -> Bool {
+        !machine.requirements.devices.isEmpty && state.blockedReason(toStarting: machine)?.code == Message.waitsForRebootedServer.code
     }
 
     /// The reason for the first machine of the group.
