@@ -124,7 +124,9 @@ if wants lease; then
   needs "each device has a guest" 'pool device set stick --usb xen1:1-2; pool device add empty --pci xen1:$empty --allow-root
     pool vm set hvm --device stick,empty --memory 112M
     pool vm start hvm; pool vm pause hvm; pool vm start pv; copies pv nvme'
-  needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second; joins 2; joins 3; pool_file'
+  # The slow clock of server 1 is minutes behind by now, and the pool would refuse the others.
+  needs "two servers join" 'boots 2 & second=$!; boots 3; wait $second
+    for id in 2 3; do in_dom0 -$id "date -s @$(in_dom0 -1 "date +%s")"; joins $id; done; pool_file'
   needs "the guests are protected" 'server=2 reports $card none; server=3 reports 1-2 none
     until_true $PATIENCE "pool pool set --ha-lease 30s --ha-slots none"
     pool device set card --pci xen2:$card --allow-different-data
