@@ -137,8 +137,9 @@ if wants lease; then
     in_dom0 "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log; xl list
       [[ \$(state pv) == *c* ]]; [[ \$(state hvm) == *c* ]]; grep State:.T /proc/\$(device_models)/status
       ls -l /proc/\$(device_models)/fd | grep $empty/config"'
+  # A paused machine stays off after a failure.
   step "  one gets the card of another server" 'until_true $PATIENCE "runs 2 pv"; ./boot.sh join 1
-    pool vm stop hvm --force; server=2 copies pv nvme'
+    is hvm PoweredOff; server=2 copies pv nvme'
   step "  the first devices are free again" 'in_dom0 "until_true $PATIENCE gone pv; until_true $PATIENCE gone hvm
     [ -z \"\$(device_models)\" ]; xl pci-assignable-list" | grep $card'
 fi
