@@ -50,6 +50,9 @@ struct ShareTests {
     @Test("the rate of a bridge")
     func sharesBridge() throws {
         var pool = try TwoGroups()
+        var change = NetworkChange()
+        change.isForEveryone = true
+        pool.scene.apply(.network(.change(try #require(NetworkName("xenbr0")), change)))
         func start(_ name: String, rate: Int, by principal: Principal) throws -> CommandOutcome {
             let definition = try PoolScene.definition(name, memory: 32, interfaces: [AddressTests.interface(rate: rate)])
             pool.scene.apply(.createMachine(definition), by: principal)
