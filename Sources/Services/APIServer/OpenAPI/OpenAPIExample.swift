@@ -57,6 +57,7 @@ enum OpenAPIExample {
         "ExposedSecret.arguments", "RestoreBackup.confirm", "TestBackup.confirm", "RestorePool.confirm", "AdoptRepository.confirm",
         "AddBackupTarget.readOnly", "AddBackupTarget.takeOver", "ChangeBackupTarget.readOnly", "ChangeBackupTarget.takeOver",
         "CheckBackupTarget.acceptLoss", "RestoreBackup.allowHoles",
+        "AddBackupTarget.user", "AddBackupTarget.password", "ChangeBackupTarget.user", "ChangeBackupTarget.password",
         "AdoptedObject.confirmation", "RestoredObject.confirmation",
         "AddBackupPlan.all", "AddBackupPlan.machines", "AddBackupPlan.groups", "ChangeBackupPlan.all", "ChangeBackupPlan.addMachines",
         "ChangeBackupPlan.removeMachines", "ChangeBackupPlan.addGroups", "ChangeBackupPlan.removeGroups", "CreateMachine.backupPlan",
