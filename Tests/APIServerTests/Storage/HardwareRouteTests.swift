@@ -28,6 +28,7 @@ struct HardwareRouteTests {
 
     @Test("a user creates a Windows machine with UEFI")
     func creates() async throws {
+        try await scene.offerBridge()
         let made = try await storage.createMachine(#"{"name": "win", "memoryMiB": 64, "firmware": "uefi", "os": "windows"}"#, as: "ulla")
 
         #expect(made.machine.firmware == "uefi" && made.machine.os == "windows" && made.warnings.isEmpty)
