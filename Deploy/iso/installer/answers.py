@@ -153,7 +153,8 @@ def for_server(files, serials):
             answers = parse(content)
         except Refusal as refusal:
             raise Refusal(f"{name}: {refusal}") from None
-        if answers.disk in serials:
+        # Some sticks show one file system twice: as the whole disk, and as a partition.
+        if answers.disk in serials and answers not in found.values():
             found[name] = answers
     if not found:
         raise Refusal(f"No file *.toml names a disk of this server. Set `disk` to one of these: {', '.join(filter(None, serials))}")

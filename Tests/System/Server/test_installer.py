@@ -76,6 +76,7 @@ class AnswerFiles(InstallerTest):
     def test_each_server_takes_its_own_file(self):
         files = {"1.toml": file(), "2.toml": file(disk="S2", name="xen2")}
         self.assertEqual(for_server(files, ["", "S2"]).name, "xen2")
+        self.assertEqual(for_server({"sda": file(), "sda1": file()}, ["S1"]).name, "xen1")
         self.refused("S22", for_server, files, ["S22"])
         self.refused("1.toml, 2.toml", for_server, files, ["S1", "S2"])
 
