@@ -62,7 +62,7 @@ function NameDialog({ server, found, view, onClose }) {
         onChange=${(event) => setExisting(event.target.value)}
       />
       ${existing && html`
-        <${Check} label="Allow different data" name="allowDifferentData" help="Only if the guest keeps no data there. It may find old data." />
+        <${Check} label="Allow different data" name="allowDifferentData" help="Only for scratch disks: a guest may find old data." />
       `}
       ${!existing && html`
         <${Field} label="Name" name="name" required data-focus placeholder="dongle" help="It cannot change later." />
