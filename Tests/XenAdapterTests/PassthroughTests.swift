@@ -219,6 +219,22 @@ struct PassthroughTests {
         #expect(PassedDisks.lvmOptions(root: tree.root) == ["--devices", "/dev/disk/by-id/lvm-pv-uuid-a"])
     }
 
+    @Test("an interrupt line is off during a pause, and as before afterwards", arguments: ["\u{01}", "\u{05}"])
+    func masksInterruptLine(upperByte: String) throws {
+        let tree = try DeviceTree()
+        let file = "sys/devices/\(DeviceTree.card)/config"
+        try tree.write(file, "abcd\u{07}\(upperByte)ef")
+        let lines = InterruptLines(of: [try tree.assigned().address], root: tree.root)
+
+        lines.mask()
+        lines.mask()
+        let masked = SystemFile.text("\(tree.root)/\(file)")
+        lines.restore()
+
+        #expect(masked == "abcd\u{07}\u{05}ef")
+        #expect(SystemFile.text("\(tree.root)/\(file)") == "abcd\u{07}\(upperByte)ef")
+    }
+
     @Test("PCI needs Xen's own message about interrupt remapping, once in a boot")
     func findsInterruptRemapping() throws {
         let tree = try DeviceTree()

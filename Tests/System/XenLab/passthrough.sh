@@ -37,6 +37,8 @@ print(*[device.get("blockedCode", "none") for device in json.load(sys.stdin)["de
 }
 reports() { until_true $PATIENCE "[ \"\$(obstacle $1)\" = $2 ]"; }
 driver() { in_dom0 "basename \$(readlink /sys/bus/pci/devices/$card/driver)"; }
+# is_masked: whether the interrupt line of the card is off. The PV guest uses that line.
+is_masked() { (($(in_dom0 "od -An -tu1 -j5 -N1 /sys/bus/pci/devices/$card/config") & 4)); }
 monitor() {
   python3 -c 'import socket, sys
 link = socket.socket(socket.AF_UNIX)
@@ -98,6 +100,7 @@ fi
 if wants pv; then
   step "PV: reads and writes the NVMe disk" 'pool vm start pv; copies pv nvme; [ "$(driver)" = pciback ]; [ -z "$(in_dom0 device_models)" ]'
   step "  no second machine, no suspend" 'refuses card vm start hvm; refuses device vm suspend pv; [ "$(domains hvm 1)" = 0 ]'
+  step "  no interrupt during a pause" 'pool vm pause pv; is_masked; pool vm unpause pv; fails is_masked; copies pv nvme'
   step "  again after a new agent and a reboot" 'in_dom0 "systemctl restart ovm-agent"; until_true $PATIENCE "reachable 1"
     former=$(domain pv); pool vm reboot pv --force; [ "$(domain pv)" -gt "$former" ]; copies pv nvme'
   step "  the serial number stays, udev has a rule" 'pool server devices xen1 | grep 1b36:0010/nvme
@@ -136,7 +139,7 @@ if wants lease; then
   step "the end of the lease ends the guests" './boot.sh isolate 1
     in_dom0 "until_true $PATIENCE grep -q freeze.is.complete /var/log/ovm/lease-holder.log; xl list
       [[ \$(state pv) == *c* ]]; [[ \$(state hvm) == *c* ]]; grep State:.T /proc/\$(device_models)/status
-      ls -l /proc/\$(device_models)/fd | grep $empty/config"'
+      ls -l /proc/\$(device_models)/fd | grep $empty/config"; until_true $PATIENCE is_masked'
   # A paused machine stays off after a failure.
   step "  one gets the card of another server" 'until_true $PATIENCE "runs 2 pv"; ./boot.sh join 1
     is hvm PoweredOff; server=2 copies pv nvme'

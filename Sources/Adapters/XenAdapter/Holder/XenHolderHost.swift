@@ -4,6 +4,7 @@ import Glibc
 package import Leases
 import PoolModel
 import ServerEnvironment
+import SystemBasics
 
 /// A real server, for the lease holder: Xen's watchdog and pauses, the bar of nftables, and the reset.
 package final class XenHolderHost: HolderHost {
@@ -82,7 +83,9 @@ package final class XenHolderHost: HolderHost {
             for process in GuestDisks(root: "").deviceModels(of: [number]) { kill(process, SIGSTOP) }
         }
         let functions = addresses.filter { $0.bus == .pci }
-        return functions.allSatisfy { ovm_xenctrl_deassign(&xen, number, $0.sbdf) == 0 || errno == ENODEV || errno == EINVAL }
+        let isCutOff = functions.allSatisfy { ovm_xenctrl_deassign(&xen, number, $0.sbdf) == 0 || errno == ENODEV || errno == EINVAL }
+        guard isCutOff else { return false }
+        return SystemThread.start(name: "ovm.interrupts", stackBytes: 1 << 18) { InterruptLines(of: functions).mask() }
     }
 
     private func domains() -> [HeldDomain]? {

@@ -14,8 +14,11 @@ extension XenHypervisor {
         case .unpause(let domain):
             try requireWhole(domain, operation.words)
             try consumeSavedState(of: domain, operation.words)
+            if let uuid { InterruptLines(of: deviceClaims.addresses(of: uuid)).restore() }
             try context.require(libxl.libxl_domain_unpause(context.handle, domain, nil), operation.words)
-        case .pause(let domain): try context.require(libxl.libxl_domain_pause(context.handle, domain, nil), operation.words)
+        case .pause(let domain):
+            try context.require(libxl.libxl_domain_pause(context.handle, domain, nil), operation.words)
+            if let uuid { InterruptLines(of: deviceClaims.addresses(of: uuid)).mask() }
         case .shutdown(let domain):
             try ask(libxl.libxl_domain_shutdown(context.handle, domain, nil), domain, LIBXL_TRIGGER_POWER, operation.words, context)
         case .reboot(let domain):
