@@ -76,7 +76,7 @@ def blocked_reason(device, devices):
 def among(devices):
     return [
         Disk(path=device["path"], serial=(device["serial"] or "").strip(), model=(device["model"] or "").strip(), size=device["size"],
-             contents=sorted({part[key] for part in parts(device) for key in ("pttype", "fstype") if part[key]}),
+             contents=sorted({part["fstype"] or "partitions" for part in parts(device) if part["fstype"] or part["pttype"]}),
              has_server=any(part["label"] == SYSTEM_LABEL for part in parts(device)), blocked_reason=blocked_reason(device, devices))
         for device in devices if device["type"] == "disk" and device["size"]]
 

@@ -106,7 +106,9 @@ class Computer:
         self.press(f"{text}\n")
 
     def await_installation(self):
-        self.shows("The installation is complete")
+        # The request for a medium is no refusal, because a stick can appear late.
+        if self.shows(r"The installation is complete|(?<!ANSWERS\.)(?<!\r)\r*\n(No disk was changed)")[1]:
+            raise RuntimeError(f"{self.name} refuses its answers: {self.console()[-500:]}")
         until("the reboot", lambda: self.process.poll() is not None)
 
     def banner(self):
