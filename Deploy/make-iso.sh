@@ -105,7 +105,7 @@ make_medium() {
   mv "$work/ovm.iso" "$out"
 }
 
-[ -d "$debian" ] || { echo "Fetching Debian 13. That takes about ten minutes."; fetch_debian; }
+[ -d "$debian" ] || { echo "Fetching Debian 13. That takes some minutes."; fetch_debian; }
 rm -rf --one-file-system "$work"
 mkdir -p "$work"/{changes,overlay,plain} "$root" "$medium"/{live,boot/grub}
 mount -t overlay -o "lowerdir=$debian,upperdir=$work/changes,workdir=$work/overlay" overlay "$root"
