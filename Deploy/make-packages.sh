@@ -84,6 +84,9 @@ witness_files() {
   for script in postinst prerm postrm; do put "DEBIAN/$script" 755 <"Deploy/debian/ovm-witness.$script"; done
 }
 
+compression=(-Zxz -z2)
+# xz needs minutes for a debug program.
+[ -z "${FOR_TESTS:-}" ] || compression=(-Zzstd -z1)
 mkdir -p "$folder"
 for package in ovm ovm-witness ovm-client; do
   root=$work/$package
@@ -98,6 +101,6 @@ for package in ovm ovm-witness ovm-client; do
   find "$root" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} +
   # A pattern such as ovm_*.deb must find one file.
   rm -f "$folder/${package}_"*.deb
-  dpkg-deb --root-owner-group -Zxz -z2 --build "$root" "$folder/${package}_${version}_amd64.deb" >/dev/null
+  dpkg-deb --root-owner-group "${compression[@]}" --build "$root" "$folder/${package}_${version}_amd64.deb" >/dev/null
   echo "$folder/${package}_${version}_amd64.deb: $(sed -n 's/^Installed-Size: //p' "$root/DEBIAN/control") KiB installed"
 done
