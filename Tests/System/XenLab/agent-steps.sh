@@ -78,14 +78,16 @@ until_true() {
   done
 }
 # pool ARGUMENTS: runs the client on this machine, where it is fast. A server that is busy with a guest may exceed the client's time limit.
-# Status 3 means that nothing was sent, so the command is repeated.
+# Status 3 means that nothing was sent, so the command is repeated. Only the output of the last try is printed.
 pool() {
-  local status end=$((SECONDS + PATIENCE))
+  local status end=$((SECONDS + PATIENCE)) answer=$work/answer.$BASHPID
   while :; do
     status=0
-    timeout $((PATIENCE + 30)) "$program" "$@" --pool "$work/pool.json" 2>"$work/words" || status=$?
+    timeout $((PATIENCE + 30)) "$program" "$@" --pool "$work/pool.json" >"$answer" 2>"$work/words" || status=$?
     [ $status = 3 ] && [ $SECONDS -lt $end ] || break
   done
+  cat "$answer"
+  rm "$answer"
   [ $status = 0 ] || cat "$work/words"
   return $status
 }
