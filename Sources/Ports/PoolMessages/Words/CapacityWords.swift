@@ -2,10 +2,6 @@ import PoolModel
 
 /// The words of the messages about the room for one failure, the balance of the load, and witnesses.
 enum CapacityWords {
-    private static let spareDevice = """
-        Keep such a device free in another server: stop a machine that uses one, or plug one in and name it[ with `ovm device set`]
-        """
-
     static let all: [Message: String] = [
         .admissionChanged: "A start that takes away the room for one failure {admission=refuse?is now refused|now gives a warning}.",
         .automaticBalanceChanged: """
@@ -39,15 +35,21 @@ enum CapacityWords {
         """,
         .noOtherServerIsAllowed: "No other server is active, or its preferred servers exclude the active ones.",
         .capacityIsLacking: """
-        {cause} => {device?\(spareDevice)|Stop or shrink virtual machines, allow them more servers, or add a server}.[ `ovm pool \
+        {cause} => {device?\
+        Keep such a device free in another server: stop a machine that uses one, or plug one in and name it[ with `ovm device set`]|\
+        Stop or shrink virtual machines, allow them more servers, or add a server}.[ `ovm pool \
         capacity` shows each server.]
         """,
         .capacityWasTaken: """
-        The pool now lacks room for the failure of one server. {cause} => {device?\(spareDevice)|Stop or shrink virtual machines, or add \
+        The pool now lacks room for the failure of one server. {cause} => {device?\
+        Keep such a device free in another server: stop a machine that uses one, or plug one in and name it[ with `ovm device set`]|\
+        Stop or shrink virtual machines, or add \
         a server}.[ `ovm pool capacity` shows each server.]
         """,
         .capacityWouldBeTaken: """
-        This request would take away the room for the failure of one server. {cause} => {device?\(spareDevice)|Stop or shrink other \
+        This request would take away the room for the failure of one server. {cause} => {device?\
+        Keep such a device free in another server: stop a machine that uses one, or plug one in and name it[ with `ovm device set`]|\
+        Stop or shrink other \
         virtual machines, or add a server}. An administrator can allow such requests[: `ovm pool set --admission warn`].
         """,
         .serverIsWitness: """
