@@ -137,7 +137,9 @@ struct LeaseKeeper: Sendable {
         var proposals = Proposals()
         isDue = false
         nextDeadline = nil
-        slots.follow(terms)
+        // A witness reads only as the master, through helpers. The time before that must not count as a fault of the storage.
+        let canRead = office != nil || state.servers[pass.identity.server]?.isWitness != true
+        slots.follow(canRead ? terms : nil)
         faults.follow(lastRead: pass.isVoter ? slots.lastReadEnd : nil)
         guard let terms else { return proposals }
         checkSlots(state, pass, &effects)
