@@ -24,7 +24,9 @@ flock 9
 
 digest() { sha256sum | cut -c1-12; }
 debian=$cache/debian-$({ cat "$here/iso/packages.txt"; date -u +%F; } | digest)
-work=$cache/work root=$cache/work/root medium=$cache/work/medium
+work=$cache/work
+root=$work/root
+medium=$work/medium
 
 fetch_debian() {
   local own needed
