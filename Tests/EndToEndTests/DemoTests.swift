@@ -71,7 +71,7 @@ struct DemoTests {
         #expect(Set(ports).count == 6 && ports.allSatisfy { $0 < ephemeral }, "\(addresses)")
         #expect(machines.output.split(separator: "\n") == ["build-agent-3", "edge-router", "erp-db01", "web01", "win2003"])
         #expect(again.isOneSentenceOfEach && again.errors.contains("A demo already runs in"), "\(again.errors)")
-        #expect(stopped.status == 0 && stopped.output == "Stopped 9 processes.\n", "\(stopped.errors)")
+        #expect(stopped.status == 0 && stopped.output == "Stopped 9 processes.\n", "\(stopped.output)\(stopped.errors)")
         #expect(try processes().isEmpty)
     }
 

@@ -6,6 +6,9 @@ import ServerEnvironment
 
 /// Stops a demonstration that was left running.
 package enum DemoStop {
+    /// The processes of one server. The host ends first, because a host that is reset starts its agent and its holder again.
+    private static let verbs = ["simulated-host", "lease-holder", "agent"]
+
     /// Whether an agent of this folder's demonstration is running.
     static func isRunning(folder: String) -> Bool { !agents(in: folder).isEmpty }
 
@@ -16,23 +19,23 @@ package enum DemoStop {
         guard FileManager.default.fileExists(atPath: "\(folder)/\(DemoPool.markerName)") else {
             throw DemoError("There is no demo in \(folder). Use the same --dir that you started the demo with.")
         }
-        return await end(folder: folder)
+        // A process can end by itself during the stop. And a new child has its parent's arguments, until it runs its own program.
+        let counts = verbs.map { Set(processes(in: folder, matching: $0).map(\.1)).count }
+        await end(folder: folder)
+        return counts.reduce(0, +)
     }
 
-    @discardableResult
-    static func end(folder: String) async -> Int {
+    static func end(folder: String) async {
         let found = agents(in: folder)
         for (agent, _) in found { agent.send(SIGTERM) }
         await wait(for: found, seconds: 8)
-        // The hosts end first, because a host that is reset starts its agent and its holder again.
         var killed: [(ChildProcess, String)] = []
-        for verb in ["simulated-host", "lease-holder", "agent"] {
+        for verb in verbs {
             let running = processes(in: folder, matching: verb)
             for (process, _) in running { process.send(SIGKILL) }
             killed += running
         }
         await wait(for: killed, seconds: 5)
-        return Set((found + killed).map(\.0)).count
     }
 
     private static func agents(in folder: String) -> [(ChildProcess, String)] { processes(in: folder, matching: "agent") }
