@@ -27,6 +27,8 @@ debian=$cache/debian-$({ cat "$here/iso/packages.txt"; date -u +%F; } | digest)
 work=$cache/work
 root=$work/root
 medium=$work/medium
+# Our additions to Debian's ramdisk.
+ramdisk=$work/ramdisk
 
 fetch_debian() {
   local own needed
@@ -86,23 +88,33 @@ make_installer() {
   touch "$layer"/etc/udev/rules.d/{69-lvm,60-multipath}.rules
   cp "$here/iso/medium.rules" "$layer/etc/udev/rules.d/70-ovm-medium.rules"
   install -D "$here/iso/find-medium.sh" "$layer/usr/lib/live/boot/9999-ovm.sh"
-  (cd "$layer" && find etc usr | cpio --quiet -o -H newc) >"$medium/live/rules.cpio"
+  cp -r "$layer" "$ramdisk"
   for name in {multipathd,lvm2-monitor,open-iscsi,iscsid,systemd-timesyncd}.service multipathd.socket; do
     ln -s /dev/null "$layer/etc/systemd/system/$name"
   done
   cp "$here/iso/ovm-installer.service" "$layer/etc/systemd/system"
   cp -r "$here/iso/installer" "$layer/usr/lib/ovm-installer"
   rm -rf "$layer/usr/lib/ovm-installer/__pycache__"
-  cksum <"$system" >"$layer/usr/lib/ovm-installer/checksum"
   squash "$layer" "$medium/live/installer.squashfs"
+}
+
+# The loader of grub-mkrescue looks for its menu on all disks, also on those of guests. This one stays on the medium that has started it.
+make_uefi_loader() {
+  mkdir -p "$medium/efi/boot"
+  in_root grub-mkimage --format=x86_64-efi --prefix='()/boot/grub' -o /mnt/medium/efi/boot/bootx64.efi iso9660
+  in_root mformat -C -f 2880 -i /mnt/medium/efi.img
+  in_root mcopy -s -i /mnt/medium/efi.img /mnt/medium/efi ::
 }
 
 make_medium() {
   ln "$system" "$medium/live/filesystem.squashfs"
+  (cd "$medium/live" && sha256sum ./*.squashfs) >"$ramdisk/etc/ovm-images.sha256"
+  (cd "$ramdisk" && find etc usr | cpio --quiet -o -H newc) >"$medium/live/rules.cpio"
   cp "$root"/boot/vmlinuz-* "$medium/live/vmlinuz"
   cp "$root"/boot/initrd.img-* "$medium/live/initrd.img"
   cp "$here/iso/grub.cfg" "$medium/boot/grub"
   mount --bind "$work" "$root/mnt"
+  make_uefi_loader
   in_root grub-mkrescue --locales= --themes= --fonts= -o /mnt/ovm.iso /mnt/medium -quiet -volid OVM-INSTALL
   mv "$work/ovm.iso" "$out"
 }

@@ -78,7 +78,7 @@ def main():
         input("Press Enter to begin again. ")
         return
     console.announce("The installation is complete. The server reboots now.")
-    # The disk is unmounted. An orderly shutdown would need the medium, which a person may have removed already.
+    # The disk is unmounted. Everything else is only in memory.
     run("systemctl", "reboot", "--force", "--force")
 
 

@@ -115,9 +115,6 @@ def install_boot_loader(disk):
 
 
 def install(answers, disk, cards):
-    announce("Checking the installation medium")
-    if run("cksum", IMAGE).split()[:2] != (HERE / "checksum").read_text().split():
-        raise Refusal("The installation medium is damaged. No disk was changed. Write the ISO file to a medium again.")
     if disk not in among(block_devices()):
         raise Refusal(f"The disk {disk.path} is no longer as it was at your choice. No disk was changed. Choose the disk again.")
     announce(f"Erasing {disk}")

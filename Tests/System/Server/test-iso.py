@@ -62,6 +62,18 @@ def tagged_cable(name):
     return f"socket,localaddr=127.0.0.1:{card[1]},udp=127.0.0.1:{listener.getsockname()[1]}"
 
 
+def forged_stick(iso, work):
+    """What a guest can write to its USB disk: the label and the marks of the installer, with another menu and other images."""
+    files = work / "forged"
+    run("xorriso", "-osirrox", "on", "-indev", iso, "-extract", "/.disk", files / ".disk", "-extract", "/boot", files / "boot")
+    (files / "boot/grub/grub.cfg").write_text("halt\n")
+    (files / "live").mkdir()
+    for name in "filesystem", "installer":
+        run("mksquashfs", files / ".disk", files / f"live/{name}.squashfs")
+    run("xorrisofs", "-r", "-V", "OVM-INSTALL", "-o", work / "forged.iso", files)
+    return work / "forged.iso"
+
+
 class Test:
     def __init__(self, iso, program, image, work):
         self.program = program
@@ -121,9 +133,10 @@ class Test:
 
     def join(self):
         server = self.second
-        with step(server.name, "UEFI boots the stick, and the answer file installs the server"):
+        with step(server.name, "UEFI boots the stick beside a forged one, and the answer file installs the server"):
             token = self.client("pool", "token", "create").strip()
             server.insert_answers(token=token, ssh_keys=self.ssh_keys, bond="active-backup", vlan=VLAN)
+            server.media.insert(0, forged_stick(server.media[0], self.work))
             server.switch_on()
             server.await_installation()
         with step(server.name, "it boots from its disk, and joins through a VLAN on a bond"):
