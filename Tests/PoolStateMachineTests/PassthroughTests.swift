@@ -212,7 +212,7 @@ struct PassthroughTests {
         scene.apply(.lease(server: PoolScene.two, session: session, .fenced(.leaseEnded)), by: .master(PoolScene.one))
         try scene.plug(into: PoolScene.three)
 
-        #expect(view.awaitsSpareDevice(machine) && view.countSafe(on: PoolScene.two) == 0)
+        #expect(view.awaitsSpare(machine) && view.countSafe(on: PoolScene.two) == 0)
         #expect(view.obstacleToProtection(of: machine)?.code == Message.spareDeviceMissing.code)
         let freed = try #require(scene.state.machines[id])
         #expect(freed.waitsForStart && scene.state.outlook(ofStarting: freed) == .ready(on: PoolScene.three))

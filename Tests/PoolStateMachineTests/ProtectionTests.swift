@@ -70,6 +70,37 @@ struct ProtectionTests {
         #expect(scene.protection(of: machine) == .on && scene.state.leaseTerms == terms)
     }
 
+    @Test("a machine that no other server can take is shown as unprotected", arguments: ["preference", "folder", "volume", "network"])
+    func needsSpare(lost: String) throws {
+        var pool = try StorageScene(servers: 3)
+        try pool.makeVolume("data")
+        var scene = pool.scene
+        let members = [PoolScene.one, Self.beta, PoolScene.three]
+        for server in members { scene.open(server, facts: PoolScene.sharedFacts()) }
+        for server in members + members { scene.confirm(server) }
+        let disk = MachineDisk(lost == "volume" ? "/repo/disks/data.img" : "/OVS/web.img")
+        let interface = InterfaceRequirement(bridge: "xenbr0", rate: KilobitsPerSecond(1))
+        let definition = try PoolScene.definition(preferred: [Self.beta], interfaces: [interface], disks: [disk])
+        scene.apply(.createMachine(definition))
+        let created = scene.state.machine(named: definition.name)
+        let id = try #require(created).id
+        try scene.start(id)
+        scene.observe(id, .running)
+
+        if lost != "preference" {
+            scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
+            let facts = lost == "network" ? PoolScene.sharedFacts().offering([], except: []) : PoolScene.sharedFacts(seesStorage: false)
+            for server in [PoolScene.one, PoolScene.three] {
+                #expect(PoolView(scene.state, seenBy: .everything).countSafe(on: Self.beta) == 1)
+                scene.apply(.serverFacts(server: server, session: scene.session(of: server), facts), by: .server(server))
+            }
+        }
+
+        #expect(PoolView(scene.state, seenBy: .everything).countSafe(on: Self.beta) == 0)
+        #expect(Self.reason(scene, id) == Message.spareServerMissing.code)
+        #expect(scene.protection(of: id) == .on)
+    }
+
     @Test("`on` is refused with the missing condition")
     func namesWhatIsMissing() throws {
         var small = try PoolScene.protected(servers: 2)

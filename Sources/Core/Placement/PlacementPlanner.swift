@@ -1,4 +1,4 @@
-import PoolModel
+package import PoolModel
 
 /// Decides where a virtual machine starts: it filters the servers, scores them and chooses one. A start, an explanation and a what-if
 /// question all call this one function.
@@ -97,7 +97,8 @@ package enum PlacementPlanner {
         }
     }
 
-    static func refusalOfFacts(
+    /// Returns the type of domain, the storage root or the network that a server lacks.
+    package static func refusalOfFacts(
         _ facts: ServerFacts, _ requirements: MachineRequirements, _ disks: DiskSituation
     ) -> PlacementRefusal? {
         guard facts.domainTypes.contains(requirements.domainType) else { return .domainTypeNotSupported(requirements.domainType) }

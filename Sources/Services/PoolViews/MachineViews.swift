@@ -68,7 +68,7 @@ package struct BorrowedNames: Equatable, Sendable {
         guard machine.awaitedStart == nil, state.sightings(of: machine).isEmpty, state.awaitedRepositories(of: machine).isEmpty else {
             return nil
         }
-        guard !state.awaitsSpareDevice(machine) else { return nil }
+        guard !state.awaitsSpare(machine) else { return nil }
         membersChangedAt = state.membersChangedAt
         owner = state.ownerName(of: machine)
         group = state.groupName(of: machine)

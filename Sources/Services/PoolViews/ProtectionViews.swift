@@ -7,12 +7,13 @@ extension MachineProtectionDocument {
     package init(_ machine: VirtualMachine, waitsForDisks: Bool, _ state: PoolView) {
         let status =
             switch machine.placement?.protection {
-            case .on?: waitsForDisks || state.awaitsSpareDevice(machine) ? "unprotected" : "protected"
+            case .on?: waitsForDisks || state.awaitsSpare(machine) ? "unprotected" : "protected"
             case .wanted?: "pending"
             case .off?: "unprotected"
             case nil: "not-running"
             }
         self.init(setting: machine.protection.rawValue, status: status)
+        if machine.isProtected, status == "unprotected" { keepsLease = true }
     }
 
     /// With the reason, which depends on other objects and takes time to find.

@@ -38,7 +38,7 @@ export function leaseNote(lease) {
 /** @param {{ server: API.Server, view: PoolView, onClose: () => void }} props */
 export function FenceDialog({ server, view, onClose }) {
   const [name, setName] = useState("");
-  const machines = view.machinesOn(server.name).filter((machine) => machine.protection?.status === "protected");
+  const machines = view.machinesOn(server.name).filter(({ protection }) => protection?.status === "protected" || protection?.keepsLease);
   return html`
     <${Confirmation}
       action="fence"

@@ -54,7 +54,7 @@ export function Placement({ machine, detail, view, canAct }) {
           </div>
           <div>
             <dt>After its server was off</dt>
-            <dd>${machine.autostart || machine.protection?.status === "protected" ? `It starts again, in order ${machine.startOrder}` : "It stays off"}</dd>
+            <dd>${machine.autostart || machine.protection?.status === "protected" || machine.protection?.keepsLease ? `It starts again, in order ${machine.startOrder}` : "It stays off"}</dd>
           </div>
         </dl>
       <//>

@@ -35,6 +35,10 @@ struct ProtectionRouteTests {
     @Test("the pool, the server and the machine show the protection, and what is missing")
     func shows() async throws {
         let scene = try await Self.protectedPool()
+        let pinned = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
+        #expect(pinned.protection?.status == "unprotected")
+        #expect(pinned.protection?.keepsLease == true)
+        _ = try await scene.send("PATCH", "/v1/vms/web01", #"{"preferredServers": []}"#)
 
         let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
         let alpha = try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self)

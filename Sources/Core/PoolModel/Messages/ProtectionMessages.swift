@@ -43,6 +43,7 @@ extension Message {
     package static let slotsAreNoDisk = Message(code: "slots-are-no-disk")
     package static let slotsChanged = Message(code: "slots-changed")
     package static let slotsUnusable = Message(code: "slots-unusable")
+    package static let spareServerMissing = Message(code: "spare-server-missing")
     package static let termsChangeMustWait = Message(code: "terms-change-must-wait")
     package static let wasFenced = Message(code: "was-fenced")
 }

@@ -128,15 +128,21 @@ package struct ProtectionReview {
         return Message.devicePreventsProtection(devices: names, vm: machine.name, preferred: !machine.preferredServers.isEmpty)
     }
 
-    /// Whether a failure would leave a machine off until a device is back. Its placement stays protected, so that it starts then.
-    func awaitsSpareDevice(_ machine: VirtualMachine) -> Bool {
-        !machine.requirements.devices.isEmpty && machine.isProtected && !DeviceReach(of: machine, state).hasSpare(mustWork: true)
+    /// The reason why a failure would leave a placed machine off. Its placement stays protected, so that it starts when a spare is back.
+    private func missingSpare(of machine: VirtualMachine) -> Message? {
+        let search = SpareSearch(for: machine, state)
+        guard !search.succeeds(in: state) else { return nil }
+        if !machine.requirements.devices.isEmpty, !DeviceReach(of: machine, state).hasSpare(mustWork: true) {
+            return Message.spareDeviceMissing(devices: machine.requirements.devices)
+        }
+        let reason = search.firstRefusal(in: state)
+        return Message.spareServerMissing(vm: machine.name, reason: reason, preferred: !machine.preferredServers.isEmpty)
     }
 
     /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
     package func obstacle(to machine: VirtualMachine) -> Message? {
         switch machine.placement.map({ ($0.protection, $0.server) }) {
-        case (.on, _)?: awaitsSpareDevice(machine) ? Message.spareDeviceMissing(devices: machine.requirements.devices) : nil
+        case (.on, _)?: missingSpare(of: machine)
         case (.wanted, let server)?: .protectionAwaited(server: state.directory[server].name)
         case (.off, _)?, nil: machine.protection == .off ? .protectionIsOff(vm: machine.name) : missingCondition(of: machine)
         }

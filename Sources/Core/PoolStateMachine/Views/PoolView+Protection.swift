@@ -17,9 +17,9 @@ extension PoolView {
     /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
     package func obstacleToProtection(of machine: VirtualMachine) -> Message? { state.protection.obstacle(to: machine) }
 
-    /// Whether a failure would leave a machine with a protected placement off, until a PCI or USB device is back.
-    package func awaitsSpareDevice(_ machine: VirtualMachine) -> Bool {
-        !machine.requirements.devices.isEmpty && state.protection.awaitsSpareDevice(machine)
+    /// Whether a failure would leave a machine with a protected placement off, because no other server can take it.
+    package func awaitsSpare(_ machine: VirtualMachine) -> Bool {
+        machine.isProtected && !SpareSearch(for: machine, state).succeeds(in: state)
     }
 
     /// The reason why machines of a silent server will not start elsewhere, although they should be protected. Nil if there is none.
@@ -30,11 +30,11 @@ extension PoolView {
     /// The number of the protected machines on a server that the reader sees. It includes those that wait for their disks.
     package func countProtected(on server: ServerID) -> Int { state.protectedMachines(on: server).count { storedMachine($0) != nil } }
 
-    /// The number of the protected machines on a server that the reader sees, and that have their disks and spare devices.
+    /// The number of the protected machines on a server that the reader sees, and that have their disks and a spare server.
     package func countSafe(on server: ServerID) -> Int {
         let reachesAll = state.servers[server].map(state.reachesEverything) ?? true
         return state.protectedMachines(on: server).compactMap(storedMachine).count {
-            (reachesAll || awaitedRepositories(of: $0.machine).isEmpty) && !awaitsSpareDevice($0.machine)
+            (reachesAll || awaitedRepositories(of: $0.machine).isEmpty) && !awaitsSpare($0.machine)
         }
     }
 }

@@ -33,6 +33,7 @@ package struct FenceServerRequest: APIObject {
 package struct MachineProtectionDocument: APIObject {
     package var setting: String
     package var status: String
+    package var keepsLease: Bool?
     package var reason: String?
     package var remedy: RemedyDocument?
 
@@ -43,6 +44,12 @@ package struct MachineProtectionDocument: APIObject {
             Field(
                 "status", .words(["protected", "pending", "unprotected", "not-running"]),
                 "The protection now. It is `pending` until the machine's server has confirmed it."),
+            Field(
+                "keepsLease",
+                """
+                True if the machine is `unprotected` only because its disks or a second server are missing; absent otherwise. Fencing \
+                still ends the machine, and it starts again when a server can take it.
+                """),
             Field(
                 "reason",
                 """

@@ -131,6 +131,10 @@ enum ProtectionWords {
         storage. If `journalctl -u ovm-lease-holder` reports foreign data, {device?name another disk[: `ovm pool set --ha-slots \
         DEVICE`]|delete that file. The servers then make a new one}.
         """,
+        .spareServerMissing: """
+        No other server can take the machine, so it would stay off after a failure.{reason? {reason}} => {preferred?Give the machine a \
+        second preferred server that can run it[: `ovm vm set {vm} --preferred SERVER,SERVER`]|Repair or add a second server}.
+        """,
         .termsChangeMustWait: """
         The leases cannot be changed now, because server {server} has protected virtual machines and {ordered?is being fenced|does not \
         report to the pool}. => Try again when the server is back or was fenced. [`ovm server show {server}` shows its \

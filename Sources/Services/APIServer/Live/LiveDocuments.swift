@@ -125,6 +125,27 @@ struct LiveDocuments: Sendable {
 
 /// The facts about other objects that the documents of machines and volumes repeat. If one changes, all documents are compared.
 struct LiveSurroundings: Equatable, Sendable {
+    /// The further facts that decide whether a server could take a protected machine.
+    private struct Equipment: Equatable, Sendable {
+        let roles: ServerRoles
+        let isGone: Bool
+        let canProtect: Bool
+        let domainTypes: [DomainType]?
+        let bridges: [NetworkBridge]?
+        let roots: [StorageRoot]
+
+        init(_ server: Server, _ state: PoolView) {
+            roles = server.roles
+            isGone = server.death != nil || server.mustJoinAgain
+            canProtect = state.obstacleToProtection(on: server) == nil
+            domainTypes = server.facts?.domainTypes
+            bridges = server.facts?.bridges
+            let reported: [StorageRoot] = server.facts?.storageRoots ?? []
+            roots = reported.map { StorageRoot(path: $0.path, isShared: $0.isShared, capacity: .zero, identity: $0.identity) }
+        }
+    }
+
+    private let equipment: [Equipment]
     private let reachable: [ServerID: Bool]
     /// The repositories that each server sees, and those that fail there.
     private let storage: [[UniqueIdentifier]]
@@ -147,6 +168,7 @@ struct LiveSurroundings: Equatable, Sendable {
 
     /// Takes little time, because it looks at no machine.
     init(withoutOwners state: PoolView) {
+        equipment = state.activeServers.map { Equipment($0, state) }
         reachable = Dictionary(uniqueKeysWithValues: state.activeServers.map { ($0.id, $0.isReachable && $0.isSessionOpen) })
         storage = state.activeServers.map { $0.facts?.repositories.map(\.identity) ?? [] }
         failedChecks = state.activeServers.map { $0.facts?.failedChecks }

@@ -52,7 +52,8 @@ struct LiveContent: Encodable, Sendable {
         templates = documents.templates.documents(after: .zero)
         pool = documents.pool
         machines = documents.machines.documents(after: index) {
-            $0.blockedReason != nil || $0.waitsForDisks == true || $0.requirements.devices != nil
+            if $0.protection?.keepsLease == true { return true }
+            return $0.blockedReason != nil || $0.waitsForDisks == true || $0.requirements.devices != nil
         }
         tasks = documents.tasks.documents(after: index) { !$0.hasEnded }
         volumes = documents.volumes.documents(after: index) { $0.task != nil || $0.status == VolumeStatusWord.unreachable.rawValue }

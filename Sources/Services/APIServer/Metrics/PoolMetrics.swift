@@ -66,7 +66,7 @@ enum PoolMetrics {
             memory.add(bytes(machine.requirements.memory), name)
             processors.add(machine.requirements.virtualCPUs, name)
         }
-        let exposed = machines.count { $0.placement != nil && (!$0.isProtected || state.awaitsSpareDevice($0)) }
+        let exposed = machines.count { $0.placement != nil && (!$0.isProtected || state.awaitsSpare($0)) }
         return [counts, awaited, MetricTable(unprotected, exposed)] + [
             MetricTable(unlisted, max(0, machines.count - APILimits.machinesOfMetrics)), statuses, memory, processors,
         ]

@@ -66,7 +66,7 @@ enum OpenAPIExample {
         "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertChannel.cause", "AlertChannel.code", "AlertChannel.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
-        "Server.overcommittedMiB",
+        "Server.overcommittedMiB", "MachineProtection.keepsLease",
         "MachineProtection.reason", "MachineProtection.remedy", "ServerLease.order", "ServerLease.fenced", "ServerLease.reason",
         "ServerLease.remedy", "HighAvailability.reason", "HighAvailability.remedy", "ChangeSettings.highAvailability",
         "ChangeHighAvailability.slots", "CreateMachine.protect", "ChangeMachine.protect", "ChangeTemplate.approved",
