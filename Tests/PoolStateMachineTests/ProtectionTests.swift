@@ -101,6 +101,29 @@ struct ProtectionTests {
         #expect(scene.protection(of: id) == .on)
     }
 
+    @Test("the third voter or the only spare of a machine that must be protected is removed only when it is dead", arguments: [3, 4])
+    func keepsNeededServer(servers: Int) throws {
+        var scene = try PoolScene.protected(servers: servers)
+        let leaving = PoolScene.three
+        let session = scene.session(of: leaving)
+        let machine = try scene.runFreely(on: Self.beta)
+        scene.protect(machine, .on)
+        if servers == 4 {
+            var free = scene
+            #expect(free.apply(.removeServer(leaving)) == .done(.none))
+            scene.apply(.changeMachine(machine, MachineChange(preferredServers: [.numbered(Self.beta), .numbered(leaving)])))
+        }
+
+        expectRefused(scene.apply(.removeServer(leaving)), .protectionUnavailable)
+        var relaxed = scene
+        relaxed.protect(machine, .auto)
+        scene.apply(.reachability(server: leaving, session: session, isReachable: false), by: .master(PoolScene.one))
+        scene.apply(.declareDead(server: leaving, session: session))
+
+        #expect(relaxed.apply(.removeServer(leaving)) == .done(.none))
+        #expect(scene.apply(.removeServer(leaving)) == .done(.none))
+    }
+
     @Test("`on` is refused with the missing condition")
     func namesWhatIsMissing() throws {
         var small = try PoolScene.protected(servers: 2)

@@ -198,6 +198,7 @@ extension PoolState {
         try storage.requireNoJobs(on: server, or: backups, surroundings)
         try storage.locked(by: id).first?.requireUnlocked(serverTable)
         guard activeServers.count > 1 else { throw Refused(.serverInUse, .lastServer) }
+        try protection.approveRemoval(of: server)
         // The pool does not wait for saved states that this server had to delete.
         machines.leaveSavedStates(to: id, .wasRemovedFromPool, serverTable, &context)
         machines.forgetLeftovers(on: server, serverTable, &context)

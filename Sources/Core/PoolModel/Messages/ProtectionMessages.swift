@@ -36,6 +36,7 @@ extension Message {
     package static let serverHasFrozen = Message(code: "server-has-frozen")
     package static let serverHasThawed = Message(code: "server-has-thawed")
     package static let serverIsFenced = Message(code: "server-is-fenced")
+    package static let serverProtectsMachines = Message(code: "server-protects-machines")
     package static let serverWasFenced = Message(code: "server-was-fenced")
     package static let slotDeviceInUse = Message(code: "slot-device-in-use")
     package static let slotDeviceNotShared = Message(code: "slot-device-not-shared")

@@ -184,6 +184,38 @@ package struct ProtectionReview {
         return ([slots.path] + names).contains { StoragePath.isAt(path, orBelow: $0) }
     }
 
+    /// Refuses the removal of a server that a machine with `--protect on` needs, also while that machine is off.
+    func approveRemoval(of server: Server) throws(Refused) {
+        // Such a server protects nothing any more, and must make way for its replacement.
+        let isGone = server.death != nil || server.mustJoinAgain || server.boot == nil
+        guard isAvailable, !isGone else { return }
+        var later = state
+        var context = state.context
+        later.serverTable.remove(server, &context)
+        later.endChoice(ofVoter: server.id, isDead: false)
+        let lacksVoters = !later.protection.isAvailable
+        var names: [String] = []
+        for stored in state.machines.stored where stored.machine.protection == .on {
+            if lacksVoters || losesSpare(stored.machine, in: later) { names.append(stored.machine.name.text) }
+        }
+        names.sort()
+        guard let first = names.first else { return }
+        let vms = Message.naming(names)
+        let isSilent = !state.directory[server.id].isHeard
+        throw Refused(
+            .protectionUnavailable, .serverProtectsMachines(server: server.name, vms: vms, vm: first, voters: lacksVoters, silent: isSilent)
+        )
+    }
+
+    private func losesSpare(_ machine: VirtualMachine, in later: PoolState) -> Bool {
+        if later.protection.unsharedDisk(of: machine) != nil, unsharedDisk(of: machine) == nil { return true }
+        // Without devices, the reach is the servers that the machine may use.
+        let isRestricted = !machine.requirements.devices.isEmpty || !machine.preferredServers.isEmpty
+        if isRestricted, DeviceReach(of: machine, later).isWorse(than: DeviceReach(of: machine, state)) { return true }
+        let search = SpareSearch(for: machine, state)
+        return !search.succeeds(in: later) && search.succeeds(in: state)
+    }
+
     /// Refuses a new or changed machine that must be protected and cannot be, or that would write over the slots.
     ///
     /// - Parameter volumes: the volumes that are created with the machine.

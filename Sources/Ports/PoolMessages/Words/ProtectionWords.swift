@@ -105,6 +105,12 @@ enum ProtectionWords {
         Server {server} was fenced, because {cause:fence}. => Repair the server and let it boot. It then returns by itself.{bound? If it \
         stays off, [run `ovm server declare-dead {server}`|choose “Declare dead”] to free its unprotected machines.}{@server-show {server}}
         """,
+        .serverProtectsMachines: """
+        Server {server} cannot be removed, because {vms} must be protected. {voters?The pool would have fewer than three voters|No second \
+        server would be left}. => Let another server take its place first, or let each machine run without protection[: `ovm vm set {vm} \
+        --protect auto`].{silent? If the server is off for good, declare it dead[: `ovm server declare-dead {server}`]. Its removal then \
+        ends the protection.}
+        """,
         .serverWasFenced: """
         Server {server} was fenced, because {cause:fence}. The pool has freed {count} protected virtual machine{count=1?|s}.{rest? \
         {rest} unprotected machine{rest=1? stays|s stay} bound to the server.}

@@ -81,6 +81,8 @@ struct ServerCommand: AsyncParsableCommand {
                 First migrate or stop all virtual machines on the server. If the server is dead, skip that step and run `ovm server \
                 declare-dead` before you remove the server.
 
+                The pool keeps a server that a machine with the protection `on` needs, unless that server was declared dead.
+
                 To add a removed server again, run `ovm pool join` on it with a new join token.
 
                 Each server has the secrets of the pool on its disk. The command lists them, each with the command that replaces it. An \
