@@ -66,6 +66,10 @@ def test_updates(server, witness, packages):
     witness.shell("! systemd-run --wait --unit=ovm-lease-holder false")
     expect("The lease holder does not start" in server.shell("! ovm pool update --no-reboot --dry-run 2>&1"), True)
     witness.shell("systemctl reset-failed ovm-lease-holder")
+    # With this file, the witness looks like a server whose holder was stopped.
+    witness.shell("touch /usr/lib/systemd/system/ovm-lease-holder.service")
+    expect("The lease holder is stopped" in server.shell("! ovm pool update --no-reboot --dry-run 2>&1"), True)
+    witness.shell("rm /usr/lib/systemd/system/ovm-lease-holder.service")
     # The master comes last, so the failure on the other member must protect it.
     first = witness if server.ovm(f"server show {server.host}")["isMaster"] else server
     expect("Hash Sum mismatch" in refusal(server, next(first.root.glob("srv/apt/pool/*/tool.deb")), "--yes"), True)
