@@ -321,6 +321,22 @@ struct DiskMoveTests {
         #expect(pool.scene.state.events.events.contains { $0.kind == PoolEventKind.machineUnprotected.rawValue })
     }
 
+    @Test("a rollback warns of a disk that goes back, and of the end of the protection", arguments: ["near", "main"])
+    func warnsOfRollback(home: String) throws {
+        var pool = try Pool(in: home, isRunning: false)
+        let target = try pool.takeSnapshot()
+        let before = PoolView(pool.scene.state, seenBy: .everything).warningsOfDisks(rollingBackTo: target)
+
+        _ = try pool.move(to: "other")
+        pool.finishJobs()
+
+        let after = PoolView(pool.scene.state, seenBy: .everything).warningsOfDisks(rollingBackTo: target)
+        let isLocal = home == "near"
+        let expected = Message.rollbackMovesDisk(vm: "web", volume: "data", repository: home, present: "other", unprotected: isLocal)
+        #expect(before.isEmpty)
+        #expect(after == [expected])
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

@@ -18,6 +18,7 @@ extension Message {
     package static let newMachineCannotStart = Message(code: "new-machine-cannot-start")
     package static let repositoryIsTemporary = Message(code: "repository-is-temporary")
     package static let rollbackMayGoUnnoticed = Message(code: "rollback-may-go-unnoticed")
+    package static let rollbackMovesDisk = Message(code: "rollback-moves-disk")
     package static let snapshotIsFullCopy = Message(code: "snapshot-is-full-copy")
     package static let snapshotLacksFile = Message(code: "snapshot-lacks-file")
     package static let storageMayBeReplica = Message(code: "storage-may-be-replica")

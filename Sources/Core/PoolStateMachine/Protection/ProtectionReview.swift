@@ -173,7 +173,7 @@ package struct ProtectionReview {
         return false
     }
 
-    private func isShared(_ repository: Repository) -> Bool {
+    func isShared(_ repository: Repository) -> Bool {
         state.servers.values.lazy.filter { $0.roles.contains(.virtualMachine) && $0.sees(repository.place.identity) }.prefix(2).count == 2
     }
 

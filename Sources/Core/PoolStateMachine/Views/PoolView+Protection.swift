@@ -17,6 +17,22 @@ extension PoolView {
     /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
     package func obstacleToProtection(of machine: VirtualMachine) -> Message? { state.protection.obstacle(to: machine) }
 
+    /// One warning for each disk that a rollback would put into another repository, or that would end the protection.
+    package func warningsOfDisks(rollingBackTo snapshot: MachineSnapshot) -> [Message] {
+        guard let owner = machine(snapshot.machine) else { return [] }
+        let isProtected = state.protection.wouldProtect(owner)
+        let attached = state.volumes(of: owner)
+        return snapshot.disks.compactMap { disk -> Message? in
+            guard let copy = state.volumes[disk.volume], let target = state.repositories[copy.repository] else { return nil }
+            let moved = attached.first { $0.name == disk.name && $0.repository != target.id }
+            let present: RepositoryName? = moved.flatMap { state.repositories[$0.repository]?.name }
+            let endsProtection = isProtected && !state.protection.isShared(target)
+            guard endsProtection || moved != nil else { return nil }
+            return Message.rollbackMovesDisk(
+                vm: owner.name, volume: disk.name, repository: target.name, present: present, unprotected: endsProtection)
+        }
+    }
+
     /// Whether a failure would leave a machine with a protected placement off, because no other server can take it.
     package func awaitsSpare(_ machine: VirtualMachine) -> Bool {
         machine.isProtected && !SpareSearch(for: machine, state).succeeds(in: state)

@@ -58,6 +58,10 @@ enum WarningWords {
         Xen does not notify a resumed guest of a new generation ID, so Windows may not notice this rollback. => If {vm} is a domain \
         controller, do not resume it. Stop it by force[ (`ovm vm stop {vm} --force`)], and then start it.
         """,
+        .rollbackMovesDisk: """
+        The rollback puts disk "{volume}" back into repository "{repository}".{unprotected? That repository is not shared, so {vm} loses \
+        its protection.} => You can move the disk after the rollback[: `ovm disk move {volume} --to {present?{present}|REPOSITORY}`].
+        """,
         .snapshotIsFullCopy: """
         Repository "{repository}" cannot clone, so the snapshot is a full copy of up to {size}.
         """,

@@ -31,6 +31,7 @@ struct MachineWarnings {
         case .snapshot(.rollBack(let rollback)):
             guard let snapshot = state.snapshots(of: machine).first(where: { $0.id == rollback.target }) else { return [] }
             var found = PastMachine(snapshot, state)?.warnings ?? []
+            found += state.warningsOfDisks(rollingBackTo: snapshot)
             if rollback.change.keepsDomain, Self.mayRunWindows(snapshot.configuration) {
                 found.append(.rollbackMayGoUnnoticed(vm: machine.name))
             }
