@@ -337,6 +337,40 @@ struct DiskMoveTests {
         #expect(after == [expected])
     }
 
+    @Test("saved devices follow a moved disk, unless they were out of date", arguments: [true, false], [true, false])
+    func keepsSavedDevices(isMigration: Bool, isOutdated: Bool) throws {
+        var pool = try Pool()
+        var needs = try pool.machine.requirements
+        needs.disks.append(MachineDisk("/OVS/more.img"))
+        let text = "name = 'web'\ndisk = ['file:/near/disks/data.img,xvda,w', 'file:/OVS/more.img,xvdb,w']\n"
+        let basis = PoolState.digest(ofConfigurationOf: try pool.machine)
+        var change = MachineChange()
+        change.nextStart = .saveWithDevices(
+            ConfigurationChange(basis: basis, configuration: text, requirements: needs, keepsDomain: false, hostSettings: []))
+        pool.scene.apply(.machine(.numbered(pool.id), .change(change)))
+        if isOutdated {
+            var outdated = try pool.machine
+            outdated.nextStart?.devices = SavedDevices(of: needs, requester: PoolScene.root, basis: 0)
+            pool.scene.state.machines.store(outdated, at: pool.scene.state.appliedIndex)
+        }
+
+        if isMigration {
+            _ = try pool.migrate(to: PoolScene.three, into: "other")
+            try pool.report(.received)
+        } else {
+            _ = try pool.move(to: "other")
+            pool.finishJobs()
+        }
+
+        let moved = try pool.machine
+        let later = try #require(moved.withSavedDevices)
+        let path = isOutdated ? "/near/disks/data.img" : "/other/disks/data.img"
+        let isUpToDate = SavedDeviceReview(of: moved, pool.scene.state).isUpToDate
+        #expect(isUpToDate != isOutdated)
+        #expect(later.requirements.diskPaths == [path, "/OVS/more.img"])
+        #expect(later.configuration.contains(path))
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

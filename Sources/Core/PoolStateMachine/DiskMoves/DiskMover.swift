@@ -113,26 +113,29 @@ enum DiskMover {
 /// The checked switch from old volumes to their complete copies.
 private struct DiskSwitch {
     private var pairs: [(old: Volume, new: Volume)] = []
+    /// By the old paths.
+    private var newPaths: [String: String] = [:]
     /// With the new paths. Nil if no machine has the disk.
     private(set) var machine: VirtualMachine?
 
     /// Nil if a domain may have written to an old volume alone, or if a machine would keep an old path.
     init?(_ moves: [VolumeMove], of guest: DiskMove.Guest?, _ state: PoolState) {
-        var paths: [String: String] = [:]
         var user: VirtualMachine?
         for move in moves {
             guard let old = state.volumes[move.old], let new = state.volumes[move.new] else { return nil }
             do throws(Refused) { user = try DiskMoveReview(state).user(of: old) } catch { return nil }
             guard guest.map({ $0.machine == user?.id && $0.isPlaced(in: state.machines) }) ?? (user?.placement == nil) else { return nil }
             pairs.append((old, new))
-            paths[state.path(of: old)] = state.path(of: new)
+            newPaths[state.path(of: old)] = state.path(of: new)
         }
         guard let user else { return }
-        guard let relocated = user.relocating(paths) else { return nil }
+        guard let relocated = user.relocating(newPaths) else { return nil }
         machine = relocated
     }
 
     func commit(as newState: VolumeState, _ task: TaskID, isCharged: Bool, _ state: inout PoolState) {
+        var keepsSavedDevices = false
+        if let id = machine?.id, let former = state.machines[id] { keepsSavedDevices = SavedDeviceReview(of: former, state).isUpToDate }
         for var (old, new) in pairs {
             state.storage.remove(new)
             (old.name, new.name) = (new.name, old.name)
@@ -153,7 +156,10 @@ private struct DiskSwitch {
             let repository = state.repositories[new.repository]?.name
             state.context.note(new, .volumeChanged, .diskHasMoved(volume: new.name, repository: repository, path: state.path(of: new)))
         }
-        if let machine { state.machines.store(machine, at: state.appliedIndex) }
+        if var moved = machine {
+            if keepsSavedDevices { moved.nextStart = SavedDeviceReview(of: moved, state).relocated(newPaths) }
+            state.machines.store(moved, at: state.appliedIndex)
+        }
         for (_, new) in pairs {
             let path = state.path(of: new)
             state.machines.generationIDs.noteMove(to: path)

@@ -52,6 +52,25 @@ struct SavedDeviceReview {
         }
     }
 
+    /// Whether the machine has saved devices, and nothing has changed that their requester relied on.
+    var isUpToDate: Bool {
+        guard let devices = machine.nextStart?.devices else { return false }
+        return devices.basis == basis(for: devices.applied(to: machine.requirements))
+    }
+
+    /// Returns the saved change with the new paths of disks that have just moved. If a path cannot be replaced, the change is out of date.
+    ///
+    /// - Precondition: the devices were up to date before the switch. The new digest would hide any other change.
+    func relocated(_ paths: [String: String]) -> NextStart? {
+        guard let saved = machine.nextStart, let devices = saved.devices, let later = machine.withSavedDevices?.relocating(paths) else {
+            return machine.nextStart
+        }
+        var moved = NextStart(configuration: later.configuration, requirements: saved.requirements, epoch: saved.epoch)
+        moved.administrators = saved.administrators
+        moved.devices = SavedDevices(of: later.requirements, requester: devices.requester, basis: basis(for: later.requirements))
+        return moved
+    }
+
     /// A path is no proof: another volume can get it, and a moved disk leaves it.
     ///
     /// It also has the facts that give a user access. The requester can have more rights than the one who chose a device: a token's scope
