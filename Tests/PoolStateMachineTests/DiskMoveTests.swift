@@ -371,6 +371,19 @@ struct DiskMoveTests {
         #expect(later.configuration.contains(path))
     }
 
+    @Test("the refusal of a rolling reboot names the task that copies a disk", arguments: [true, false])
+    func namesCopy(mayShutDown: Bool) throws {
+        var pool = try Pool()
+        let outcome = try pool.move(to: "other")
+        let task = try pool.scene.task(outcome)
+        let server = try #require(pool.scene.state.servers[PoolScene.one])
+
+        let obstacle = EvacuationReview(pool.scene.state).plan(of: server).obstacle(mayShutDown: mayShutDown)
+
+        let expected = Message.rebootMeetsCopy(vm: "web", server: server.name, task: task)
+        #expect(obstacle == expected)
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

@@ -19,6 +19,8 @@ package struct EvacuationPlan: Hashable, Sendable {
         package let cause: Message
         /// Whether a rolling reboot could shut the machine down and start it again.
         package let canRestart: Bool
+        /// The task that copies a disk of the machine now.
+        let copyTask: TaskID?
     }
 
     package let server: ServerName
@@ -30,6 +32,9 @@ package struct EvacuationPlan: Hashable, Sendable {
     package func obstacle(mayShutDown: Bool) -> Message? {
         let stuck = staying.filter { !mayShutDown || !$0.canRestart }
         guard !stuck.isEmpty else { return nil }
+        if let copied = stuck.first(where: { $0.copyTask != nil }) {
+            return Message.rebootMeetsCopy(vm: copied.machine, server: server, task: copied.copyTask)
+        }
         return .rebootNeedsEmptyServer(
             server: server, vms: stuck.prefix(PoolLimits.shortListLength).map(\.machine), count: stuck.count,
             restartable: stuck.allSatisfy(\.canRestart))
@@ -66,7 +71,9 @@ struct EvacuationReview {
                 let hindrance = mayStop && state.directory[server.id].isHeard ? obstacle(toStartingAgain: machine) : nil
                 let canRestart = mayStop && hindrance == nil
                 let cause = hindrance ?? error.refusal.message
-                plan.staying.append(EvacuationPlan.Stay(id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart))
+                plan.staying.append(
+                    EvacuationPlan.Stay(
+                        id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart, copyTask: state.copyTask(of: machine)))
             }
         }
         return plan
@@ -142,13 +149,16 @@ extension PoolState {
     /// The wait before a server's turn in a rolling reboot. Nil if the turn can begin.
     package func waitForCopies(on server: ServerID) -> JobAction? { JobReview(self).waitForCopies(on: server) }
 
-    /// Whether a task keeps a machine from migrating for a while: a snapshot, a clone, or the move of a disk.
-    func isCopied(_ machine: VirtualMachine) -> Bool {
-        if snapshots.work(of: machine.id) != nil || diskMove(of: machine) != nil { return true }
-        return machine.requirements.disks.contains { disk in
-            guard disk.access.isWritten, let volume = volumes.at(disk.path) else { return false }
-            return storage.content.jobs.reading(volume.id) != nil
+    func isCopied(_ machine: VirtualMachine) -> Bool { copyTask(of: machine) != nil }
+
+    /// The task that keeps a machine from migrating for a while: a snapshot, a clone, or the move of a disk.
+    func copyTask(of machine: VirtualMachine) -> TaskID? {
+        if let snapshot = snapshots.work(of: machine.id) { return snapshot.id.task }
+        if let task = diskMove(of: machine) { return task }
+        for disk in machine.requirements.disks where disk.access.isWritten {
+            if let volume = volumes.at(disk.path), let task = storage.content.jobs.reading(volume.id) { return task }
         }
+        return nil
     }
 
     /// The reason why the pool would have no majority without a server. Nil if it would have one.

@@ -68,6 +68,10 @@ enum MaintenanceWords {
         The pool would have no majority while server {server} reboots: {left} of {voters} voters would be left. => {voters>2?Bring the \
         other voters back first[ (`ovm pool status`)]|Add servers until the pool has three voters, or reboot each server by hand}.
         """,
+        .rebootMeetsCopy: """
+        Virtual machine {vm} cannot leave server {server} while task {task} copies its data. => Wait for the task[ (`ovm task watch \
+        {task}`)], then try again.{@task-watch {task}}
+        """,
         .rebootNeedsEmptyServer: """
         {count>1?{count} virtual machines|1 virtual machine} cannot leave server {server} ({vms}{count>10?, ...}). => {restartable?Allow \
         the pool to shut such machines down and to start them again[: `ovm pool reboot --shut-down`]|Stop such machines first. The pool \
