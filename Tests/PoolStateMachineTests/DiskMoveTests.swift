@@ -384,6 +384,32 @@ struct DiskMoveTests {
         #expect(obstacle == expected)
     }
 
+    @Test("in maintenance, a snapshot with memory advises one without memory, and that works")
+    func advisesPlainSnapshot() throws {
+        var pool = try Pool()
+        pool.scene.apply(.maintenance(server: PoolScene.one, isOn: true))
+        var definition = SnapshotDefinition(name: try #require(SnapshotName("warm")))
+        definition.hasMemory = true
+
+        let outcome = pool.scene.apply(.machine(.numbered(pool.id), .snapshot(.create(definition))))
+        let plain = try pool.takeSnapshot()
+
+        #expect(Self.code(outcome) == Message.snapshotNeedsResume.code)
+        #expect(plain.work == nil)
+    }
+
+    @Test("a start and a storage task name the maintenance of the server with the local disk")
+    func namesMaintenance() throws {
+        var pool = try Pool(isRunning: false)
+        pool.scene.apply(.maintenance(server: PoolScene.one, isOn: true))
+
+        guard case .refused(let refusal) = pool.scene.apply(.startMachine(pool.id)) else { throw CancellationError() }
+        let waiting = try pool.takeSnapshot()
+
+        #expect(refusal.message.includes(Message.endMaintenance))
+        #expect(pool.scene.state.tasks[waiting.id.task]?.cause.code == Message.storageServerInMaintenance.code)
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

@@ -67,11 +67,21 @@ struct StorageJobTests {
         let waiting = try pool.task(task)
         pool.scene.apply(.maintenance(server: Self.two, isOn: false))
 
-        #expect(waiting.state == .waiting && waiting.cause.includes(.waitingForRepositoryAccess(repositories: ["main"])))
+        #expect(waiting.state == .waiting && waiting.cause.includes(.storageServerInMaintenance(server: "beta")))
         #expect(try job(task, in: pool).server == Self.two && job(task, in: pool).attempt == 1)
         let disk = Message.namedVolume(kind: VolumeKind.disk, volume: "data")
         #expect(
             try pool.task(task).state == .running && pool.task(task).cause == .serverWorksOn(server: "beta", work: "create", object: disk))
+    }
+
+    @Test("a task names the repository that no server sees")
+    func waitsForRepository() throws {
+        var pool = try StorageScene(seenBy: [])
+
+        let task = try begin("data", in: &pool)
+
+        let waiting = try pool.task(task)
+        #expect(waiting.cause.includes(.waitingForRepositoryAccess(repositories: ["main"])))
     }
 
     @Test("a job also begins when a server reports the repository, opens a session or is reachable again")

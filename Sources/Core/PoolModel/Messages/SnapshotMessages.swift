@@ -22,6 +22,7 @@ extension Message {
     package static let snapshotLimitReached = Message(code: "snapshot-limit-reached")
     package static let snapshotMemoryNeedsGuest = Message(code: "snapshot-memory-needs-guest")
     package static let snapshotNeedsRest = Message(code: "snapshot-needs-rest")
+    package static let snapshotNeedsResume = Message(code: "snapshot-needs-resume")
     package static let snapshotNotResumed = Message(code: "snapshot-not-resumed")
     package static let snapshotOfSharedDisk = Message(code: "snapshot-of-shared-disk")
     package static let snapshotOfUnmanagedDisk = Message(code: "snapshot-of-unmanaged-disk")

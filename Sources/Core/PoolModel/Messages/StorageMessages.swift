@@ -83,6 +83,7 @@ extension Message {
     package static let serverWorksOn = Message(code: "server-works-on")
     package static let someDisk = Message(code: "some-disk")
     package static let storageAlreadyInPool = Message(code: "storage-already-in-pool")
+    package static let storageServerInMaintenance = Message(code: "storage-server-in-maintenance")
     package static let storageTaskCancelled = Message(code: "storage-task-cancelled")
     package static let storageTaskInterrupted = Message(code: "storage-task-interrupted")
     package static let storageTaskLimitReached = Message(code: "storage-task-limit-reached")

@@ -56,13 +56,16 @@ struct OperationReview {
         return try machine.suspend(to: savedState, task: state.context.newTask, state.directory)
     }
 
-    /// Refuses a running machine that no server would resume after a suspend.
+    /// Refuses a snapshot with memory of a running machine that no server would resume.
     func requireResumable(_ machine: VirtualMachine) throws(Refused) {
         guard let savedState = state.placer.suspensionTarget(of: machine) else { return }
         var suspended = machine
         suspended.lastServer = savedState.server
         suspended.phase = .suspended(savedState)
-        _ = try choice(for: suspended, .resume)
+        let decision = state.placer.shown(state.placer.decidePlacement(for: suspended), to: state.visibility(of: principal))
+        guard decision.chosen == nil else { return }
+        // The advice of Placement is for a machine that is suspended already.
+        throw Refused(.noServerFits, .snapshotNeedsResume(vm: machine.name, reasons: MachinePlacer.reasons(of: decision, limit: 8)))
     }
 
     func resetStatus(_ id: VirtualMachineID) throws(Refused) -> MachineStep {

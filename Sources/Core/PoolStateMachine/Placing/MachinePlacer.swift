@@ -108,7 +108,15 @@ struct MachinePlacer {
         if machine.status != .suspended, let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
             return excess.remedy(for: machine.name)
         }
-        return decision.remedy(for: machine.name, status: machine.status, source: machine.placement?.server, target: target)
+        let advice = decision.remedy(for: machine.name, status: machine.status, source: machine.placement?.server, target: target)
+        guard advice.code == Message.mountRepository.code, machine.placement == nil else { return advice }
+        // No other server can mount a local repository.
+        let needed = state.volumes(of: machine).compactMap { state.repositories[$0.repository]?.place.identity }
+        for verdict in decision.verdicts {
+            guard case .refused(.inMaintenance) = verdict.finding, let server = state.servers[verdict.server] else { continue }
+            if needed.allSatisfy({ server.sees($0) }) { return Message.endMaintenance(server: server.name) }
+        }
+        return advice
     }
 
     /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.

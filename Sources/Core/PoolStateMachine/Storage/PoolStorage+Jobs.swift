@@ -157,7 +157,11 @@ extension PoolStorage {
         {
             return .utilityServersInMaintenance(server: first)
         }
-        let names = Set(needs(of: job, pool).repositories.map(\.name)).sorted()
+        let needed = needs(of: job, pool).repositories
+        for worker in workers where worker.isInMaintenance && worker.isSessionOpen && worker.isReachable && !needed.isEmpty {
+            if needed.allSatisfy({ worker.sees($0.place.identity) }) { return .storageServerInMaintenance(server: worker.name) }
+        }
+        let names = Set(needed.map(\.name)).sorted()
         guard needs(of: job, pool).isPreparation else {
             return .waitingForRepositoryAccess(repositories: names, repository: names.first?.text ?? "NAME")
         }

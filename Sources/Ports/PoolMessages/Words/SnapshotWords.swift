@@ -75,6 +75,10 @@ enum SnapshotWords {
         Virtual machine {vm} {status:predicate}, and its state is about to change or is unknown. => {task?Wait until task {task} has \
         ended[: `ovm task watch {task}`].{@task-watch {task}}|Wait until the machine runs, or stop it[: `ovm vm stop {vm}`].{@vm-stop {vm}}}
         """,
+        .snapshotNeedsResume: """
+        A snapshot with memory suspends virtual machine {vm}, and no server could resume it now. {reasons?{reasons} }=> Take the snapshot \
+        without memory[: `ovm snapshot create {vm}`].
+        """,
         .snapshotNotResumed: "Virtual machine {vm} was suspended for the snapshot, and could not be resumed. {cause}",
         .snapshotOfSharedDisk: """
         Virtual machine {vm} can share disk "{volume}" with other machines, so a snapshot cannot show one moment. => Detach that disk \

@@ -200,6 +200,10 @@ enum StorageWords {
         This storage is already in the pool as repository "{repository}". => [`ovm storage show {repository}` shows the \
         details.]{@storage-show {repository}}
         """,
+        .storageServerInMaintenance: """
+        The task is waiting for server {server}, which can access the storage but is in maintenance. => An account with the role \
+        `manager` can end the maintenance[: `ovm server maintenance off {server}`].{@server-maintenance-off {server}}
+        """,
         .storageTaskCancelled: "Task {task} was cancelled.",
         .storageTaskInterrupted: "Server {server} became unreachable while working on {object}, so the result is unknown. {remedy}",
         .storageTaskLimitReached:
