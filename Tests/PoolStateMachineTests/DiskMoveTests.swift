@@ -410,6 +410,36 @@ struct DiskMoveTests {
         #expect(pool.scene.state.tasks[waiting.id.task]?.cause.code == Message.storageServerInMaintenance.code)
     }
 
+    @Test("a disk returns to its repository if it fits there, although another one has more room", arguments: [1_000, 999])
+    func returnsHome(free: Int) throws {
+        var pool = try Pool()
+        _ = try pool.migrate()
+        try pool.report(.received)
+        try pool.clearLeftovers()
+        pool.finishJobs()
+        // From now on only `alpha` sees `other`.
+        let spaces: [(ServerID, [(UInt64, Int)])] = [
+            (PoolScene.one, [(20, 9_000), (21, free)]), (PoolScene.two, [(22, 9_000)]), (PoolScene.three, []),
+        ]
+        for (server, own) in spaces {
+            var facts = PoolScene.sharedFacts()
+            for (number, room) in own {
+                let identity = UniqueIdentifier(high: 400, low: number)
+                facts.repositories.append(
+                    RepositorySighting(identity: identity, capacity: Mebibytes(9_000), free: Mebibytes(room), canClone: false))
+            }
+            let session = pool.scene.session(of: server)
+            pool.scene.apply(.serverFacts(server: server, session: session, facts), by: .server(server))
+        }
+        let home = try #require(pool.scene.state.servers[PoolScene.one])
+        let away = try pool.machine
+
+        let plan = try DiskMoveReview(pool.scene.state).plan(for: away, on: home, .ifNeeded)
+
+        let expected = free == 1_000 ? "near" : "other"
+        #expect(plan?.repository.name.text == expected)
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

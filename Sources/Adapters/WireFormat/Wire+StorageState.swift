@@ -103,6 +103,7 @@ extension WireVolumeState {
         fileBytes = volume.fileBytes
         if let machine = volume.madeWith { madeWith = machine.number }
         wasMadeEmpty = volume.wasMadeEmpty
+        formerRepositories = volume.formerRepositories.map(\.number)
         if let use = volume.formerUse {
             formerUse.machine = use.machine.number
             formerUse.name = use.name.text
@@ -124,6 +125,7 @@ extension WireVolumeState {
         volume.wasReady = wasReady
         volume.isRaw = isRaw
         volume.wasMadeEmpty = wasMadeEmpty
+        volume.formerRepositories = formerRepositories.map { RepositoryID($0) }
         volume.fileBytes = fileBytes
         if hasFormerUse {
             guard let machine = VirtualMachineName(formerUse.name) else { throw .outOfRange("volume.former_use.name") }

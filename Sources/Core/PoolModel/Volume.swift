@@ -107,6 +107,8 @@ package struct Volume: Hashable, Sendable {
     package var madeWith: VirtualMachineID?
     /// The last machine that could write to this disk, and has given it up.
     package var formerUse: FormerUse?
+    /// The last repositories that the disk has left, the newest first. They may have been removed since.
+    package var formerRepositories: [RepositoryID] = []
     /// Whether the volume began without content, and not as a copy.
     package var wasMadeEmpty = false
     /// At most one for each backup target. Their changes give the volume no new version.

@@ -10632,6 +10632,11 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     set {_uniqueStorage()._wasMadeEmpty = newValue}
   }
 
+  var formerRepositories: [UInt64] {
+    get {_storage._formerRepositories}
+    set {_uniqueStorage()._formerRepositories = newValue}
+  }
+
   var formerUse: WireFormerUse {
     get {_storage._formerUse ?? WireFormerUse()}
     set {_uniqueStorage()._formerUse = newValue}
@@ -30917,7 +30922,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{4}\u{2}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{4}\u{6}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{4}\u{2}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{3}former_repositories\0\u{4}\u{5}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -30940,6 +30945,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _isRaw: Bool = false
     var _fileBytes: Int64 = 0
     var _wasMadeEmpty: Bool = false
+    var _formerRepositories: [UInt64] = []
     var _formerUse: WireFormerUse? = nil
     var _writeRecords: [WireWriteRecord] = []
 
@@ -30972,6 +30978,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _isRaw = source._isRaw
       _fileBytes = source._fileBytes
       _wasMadeEmpty = source._wasMadeEmpty
+      _formerRepositories = source._formerRepositories
       _formerUse = source._formerUse
       _writeRecords = source._writeRecords
     }
@@ -31055,6 +31062,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
         case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._fileBytes) }()
         case 24: try { try decoder.decodeSingularBoolField(value: &_storage._wasMadeEmpty) }()
+        case 25: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._formerRepositories) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._formerUse) }()
         case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._writeRecords) }()
         case 245: try {
@@ -31155,6 +31163,9 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._wasMadeEmpty != false {
         try visitor.visitSingularBoolField(value: _storage._wasMadeEmpty, fieldNumber: 24)
       }
+      if !_storage._formerRepositories.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._formerRepositories, fieldNumber: 25)
+      }
       try { if let v = _storage._formerUse {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
@@ -31196,6 +31207,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._isRaw != rhs_storage._isRaw {return false}
         if _storage._fileBytes != rhs_storage._fileBytes {return false}
         if _storage._wasMadeEmpty != rhs_storage._wasMadeEmpty {return false}
+        if _storage._formerRepositories != rhs_storage._formerRepositories {return false}
         if _storage._formerUse != rhs_storage._formerUse {return false}
         if _storage._writeRecords != rhs_storage._writeRecords {return false}
         return true

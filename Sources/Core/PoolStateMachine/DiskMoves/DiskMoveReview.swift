@@ -4,9 +4,13 @@ package import PoolModel
 
 /// The disks that a migration takes along to one server.
 package struct CarriedDisks: Hashable, Sendable {
-    package let repository: Repository
+    /// The target of each volume.
+    package let repositories: [Repository]
     /// At least one.
     package let volumes: [Volume]
+
+    /// The target of the first volume.
+    package var repository: Repository { repositories[0] }
 }
 
 /// Says whether a migration may take disks along.
@@ -37,7 +41,7 @@ struct DiskMoveReview {
         let kinds = [repository, state.repositories[volume.repository]].compactMap { $0?.place.kind }
         try requireMovable(volume, orISO: kinds.contains(where: \.needsActivation))
         let machine = try user(of: volume)
-        let carried = CarriedDisks(repository: repository, volumes: [volume])
+        let carried = CarriedDisks(repositories: [repository], volumes: [volume])
         try requirePermission(for: carried, of: machine)
         try state.storage.requireRoomForJob()
         try check(carried, of: machine)
@@ -81,21 +85,23 @@ struct DiskMoveReview {
     /// - Returns: nil if the pool would not move a disk for this migration by itself.
     func plan(for machine: VirtualMachine, on server: Server, _ carriage: DiskCarriage) throws(Refused) -> CarriedDisks? {
         let volumes = state.volumes(of: machine).filter { state.repositories[$0.repository].map { server.sees($0.place.identity) } != true }
-        let repository: Repository
+        let repositories: [Repository]
         if case .into(let id) = carriage {
-            repository = try state.storage.existing(RepositoryReference.numbered(id))
+            let repository = try state.storage.existing(RepositoryReference.numbered(id))
             guard server.sees(repository.place.identity) else {
                 throw Refused(.noServerFits, .targetLacksRepository(server: server.name, repository: repository.name))
             }
             guard !volumes.isEmpty else {
                 throw Refused(.invalidValue, .noDiskToTakeAlong(server: server.name, vm: machine.name, repository: repository.name))
             }
+            repositories = Array(repeating: repository, count: volumes.count)
         } else {
             // A disk stays on shared storage, which the target may only have failed to mount.
             guard carriage != .none, !volumes.isEmpty,
-                volumes.allSatisfy({ state.repositories[$0.repository].map(isLocal) == true }), let own = roomiest(on: server)
+                volumes.allSatisfy({ state.repositories[$0.repository].map(isLocal) == true }),
+                let own = localTargets(of: volumes, on: server)
             else { return nil }
-            repository = own
+            repositories = own
         }
         for volume in volumes {
             try requireMovable(volume)
@@ -103,7 +109,7 @@ struct DiskMoveReview {
                 throw Refused(.volumeInUse, .sharedDiskMovesOnlyOff(volume: volume.name, vm: machine.name))
             }
         }
-        let carried = CarriedDisks(repository: repository, volumes: volumes)
+        let carried = CarriedDisks(repositories: repositories, volumes: volumes)
         try check(carried, of: machine)
         return carried
     }
@@ -129,10 +135,24 @@ struct DiskMoveReview {
         return PlacementPlanner.root(of: repository.place.path(of: "disks"), facts)?.isShared != true
     }
 
-    private func roomiest(on server: Server) -> Repository? {
+    /// Each disk goes back to its last repository on the server, or else to the one with the most room. Nil if the server has none.
+    private func localTargets(of volumes: [Volume], on server: Server) -> [Repository]? {
         let own = state.repositories.values.filter { server.sees($0.place.identity) && $0.job == nil && $0.takesDisks && isLocal($0) }
         func room(_ repository: Repository) -> Mebibytes { state.space(of: repository).map { min($0.available, $0.unallocated) } ?? .zero }
-        return own.sorted { $0.id < $1.id }.max { room($0) < room($1) }
+        let ordered = own.sorted { $0.id < $1.id }
+        guard let roomiest = ordered.max(by: { room($0) < room($1) }) else { return nil }
+        var targets: [Repository] = []
+        var taken: [RepositoryID: Mebibytes] = [:]
+        for volume in volumes {
+            let last = volume.formerRepositories.first { id in own.contains { $0.id == id } }
+            let home: Repository = own.first { $0.id == last } ?? roomiest
+            // The whole size must fit, because the former file may still be in the bin. A full repository would harm its other guests.
+            let needed: Mebibytes = taken[home.id, default: .zero] + home.place.kind.allocation(for: volume.size)
+            let fits = needed <= room(home)
+            if fits { taken[home.id] = needed }
+            targets.append(fits ? home : roomiest)
+        }
+        return targets
     }
 
     // MARK: Both
@@ -178,9 +198,12 @@ struct DiskMoveReview {
     }
 
     private func check(_ carried: CarriedDisks, of machine: VirtualMachine?) throws(Refused) {
-        let repository = carried.repository
-        for volume in carried.volumes { try repository.requireSuitable(for: volume.kind) }
-        if let job = repository.job {
+        var needs: [(repository: RepositoryID, size: Mebibytes, data: Mebibytes)] = []
+        for (volume, repository) in zip(carried.volumes, carried.repositories) {
+            try repository.requireSuitable(for: volume.kind)
+            // Only the servers know how much data a disk has.
+            needs.append((repository: repository.id, size: volume.size, data: Mebibytes(1)))
+            guard let job = repository.job else { continue }
             throw Refused(.volumeStateForbids, .repositoryBeingPrepared(repository: repository.name, task: job))
         }
         guard state.volumes.count + carried.volumes.count <= PoolLimits.volumes else {
@@ -191,18 +214,19 @@ struct DiskMoveReview {
             try state.restores.requireUndisturbed(by: .deleteMachine(id), state.machines)
             try SnapshotReview.requireNoWork(on: id, for: .delete(withDisks: true), in: state)
         }
-        if let machine, machine.protection == .on, state.servers(seeing: repository).count < 2 {
+        if let machine, machine.protection == .on,
+            let repository = carried.repositories.first(where: { state.servers(seeing: $0).count < 2 })
+        {
             throw Refused(.protectionUnavailable, .protectedDiskMustBeShared(vm: machine.name, repository: repository.name))
         }
-        // Only the servers know how much data a disk has.
-        try RepositoryRoom(state.storage, state.serverTable).require(carried.volumes.map { (repository.id, $0.size, Mebibytes(1)) })
+        try RepositoryRoom(state.storage, state.serverTable).require(needs)
     }
 
     /// The new volumes. Each has a name of its own until the switch, and the file of the disk's name if that is free.
     func copies(of carried: CarriedDisks, task: TaskID, at time: PoolTime) -> [Volume] {
-        let place = carried.repository.place
         var copies: [Volume] = []
-        for old in carried.volumes {
+        for (old, repository) in zip(carried.volumes, carried.repositories) {
+            let place = repository.place
             let id = VolumeID(state.storage.content.nextVolume + UInt64(copies.count))
             func first(_ stem: String, _ isFree: (VolumeName) -> Bool) -> VolumeName {
                 var names = (0...).lazy.compactMap { VolumeName("\(old.name.text.prefix(50))-\(stem)\(id)" + ($0 > 0 ? "-\($0)" : "")) }
@@ -221,7 +245,7 @@ struct DiskMoveReview {
             let size = place.kind.allocation(for: old.size)
             var copy = Volume(
                 id: id, name: first("move-") { name in state.volumes.named(name) == nil && !copies.contains { $0.name == name } },
-                kind: old.kind, repository: carried.repository.id, file: old.kind.file(named: fileName, in: place.kind), size: size,
+                kind: old.kind, repository: repository.id, file: old.kind.file(named: fileName, in: place.kind), size: size,
                 state: .making(task), owner: old.owner, group: old.group, reserved: Mebibytes(1),
                 changedAt: state.appliedIndex)
             (copy.createdAt, copy.isRaw) = (time, old.isRaw)

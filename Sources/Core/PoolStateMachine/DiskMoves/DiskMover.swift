@@ -9,7 +9,7 @@ enum DiskMover {
     static func move(_ disk: VolumeReference, to target: RepositoryReference, _ state: inout PoolState) throws(Refused) -> CommandResult {
         let (volume, repository) = (try state.storage.existing(disk), try state.storage.existing(target))
         let guest = try DiskMoveReview(state).approve(volume, to: repository)
-        let steps = begin(CarriedDisks(repository: repository, volumes: [volume]), &state).map {
+        let steps = begin(CarriedDisks(repositories: [repository], volumes: [volume]), &state).map {
             StorageJobSubject.move(.copy(DiskMove($0, guest: guest)))
         }
         return state.storage.beginJob(
@@ -36,9 +36,9 @@ enum DiskMover {
 
     private static func begin(_ carried: CarriedDisks, _ state: inout PoolState) -> [VolumeMove] {
         let copies = reserve(carried, task: state.context.newTask, at: state.context.proposedAt, &state)
-        for volume in carried.volumes {
+        for (volume, repository) in zip(carried.volumes, carried.repositories) {
             state.storage.setState(.moving(state.context.newTask), of: volume.id, at: state.appliedIndex)
-            state.context.note(volume, .volumeChanged, .diskBeingMoved(volume: volume.name, repository: carried.repository.name))
+            state.context.note(volume, .volumeChanged, .diskBeingMoved(volume: volume.name, repository: repository.name))
         }
         return zip(carried.volumes, copies).map { VolumeMove(old: $0.id, new: $1.id) }
     }
@@ -112,6 +112,8 @@ enum DiskMover {
 
 /// The checked switch from old volumes to their complete copies.
 private struct DiskSwitch {
+    private static let mostFormerRepositories = 8
+
     private var pairs: [(old: Volume, new: Volume)] = []
     /// By the old paths.
     private var newPaths: [String: String] = [:]
@@ -143,6 +145,9 @@ private struct DiskSwitch {
             new.group = old.group
             new.madeWith = old.madeWith
             new.formerUse = old.formerUse
+            var left = [old.repository]
+            for id in old.formerRepositories where id != new.repository { left.append(id) }
+            new.formerRepositories = Array(left.prefix(Self.mostFormerRepositories))
             new.digest = old.digest
             if old.kind == .iso { new.isApproved = old.isApproved }
             new.state = newState

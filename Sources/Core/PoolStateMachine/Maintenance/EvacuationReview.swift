@@ -9,7 +9,7 @@ package struct EvacuationPlan: Hashable, Sendable {
         package let target: ServerName
         /// Whether the guest keeps running during the migration.
         package let isLive: Bool
-        /// The repository that gets its local disks. Nil if no disk goes along.
+        /// The repository that gets its first local disk. Nil if no disk goes along.
         package var repository: RepositoryName?
     }
 

@@ -31,7 +31,7 @@ package struct MigrateMachineRequest: APIObject {
             Field("server", .serverName, "The target server; the best one if absent."),
             Field(
                 "repository", .repositoryName,
-                "The repository for the disks that the target does not see. If absent, local disks go to the target's roomiest local one."),
+                "The repository for the disks that the target does not see. If absent, the pool chooses local ones for local disks."),
             Field("bandwidthMiB", .whole(1...MigrationRequest.mostBandwidth), "The bandwidth limit in MiB per second; no limit if absent."),
         ])
 
@@ -66,7 +66,7 @@ package struct MigrationCheckDocument: APIObject {
                 because its server cannot track memory changes for this domain type.
                 """),
             Field("disks", "The disks that would be copied to the chosen server; absent if there are none."),
-            Field("repository", "The repository that would get these disks."),
+            Field("repository", "The repository that would get these disks. If they return to several, that of the first disk."),
             Field("blockedReason", "A sentence that says why the machine cannot migrate now, whatever the servers are; absent if it can."),
             Field("remedy", "The advice if no server is chosen. Absent if there is a `blockedReason`."),
             Field("servers", "All servers: first the possible targets, best first, then the other servers with the reasons against them."),

@@ -108,7 +108,7 @@ package struct LeavingMachineDocument: APIObject {
             Field("name", "The name of the virtual machine."),
             Field("to", "The likely target. The pool chooses again when the migration begins."),
             Field("isLive", "Whether the guest continues to run during the migration."),
-            Field("repository", "The repository that gets the machine's local disks; absent if no disk is copied."),
+            Field("repository", "The repository that gets the machine's first local disk; absent if no disk is copied."),
         ])
 
     package init(name: String, to: String, isLive: Bool, repository: String? = nil) {

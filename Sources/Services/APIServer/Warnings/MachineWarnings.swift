@@ -144,8 +144,11 @@ struct MachineWarnings {
         var found = chosen.brokenRules.map { Message.migrationBreaksRule(vm: machine.name, server: chosen.name, breach: $0.breach) }
         if !outlook.isLive { found.append(.migrationPausesGuest(vm: machine.name, server: state.name(of: source))) }
         if let carried = outlook.disks {
-            let names = carried.volumes.compactMap { state.volume($0.id)?.name }
-            found.append(.migrationCarriesDisks(vm: machine.name, repository: carried.repository.name, disks: names))
+            for name in Set(carried.repositories.map(\.name)).sorted() {
+                let positions = carried.volumes.indices.filter { carried.repositories[$0].name == name }
+                let names = positions.compactMap { state.volume(carried.volumes[$0].id)?.name }
+                found.append(.migrationCarriesDisks(vm: machine.name, repository: name, disks: names))
+            }
         }
         return found
     }

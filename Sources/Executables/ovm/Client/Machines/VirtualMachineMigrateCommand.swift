@@ -35,7 +35,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     var to: String?
     @Option(
         help: ArgumentHelp(
-            "The repository for the disks that the target server does not see (default: its roomiest one).", valueName: "name"),
+            "The repository for the disks that the target server does not see (default: a local one).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
     @Option(help: ArgumentHelp("The maximum bandwidth in MiB/s, 1 to 100000 (default: no limit).", valueName: "mib"))
