@@ -65,7 +65,7 @@ package struct PoolJoin: Sendable {
             Server \(setup.name) can join pool "\(answer.poolName)" \(roles). \
             The server's clock differs from the pool's by \(answer.clockDifferenceMilliseconds) ms. Nothing was changed.
             """
-        return Checked(sentence: sentence, warnings: answer.warnings ?? [])
+        return Checked(sentence: sentence, warnings: (answer.warnings ?? []).map(\.whole))
     }
 
     /// Joins the pool. After a refusal nothing is changed.
@@ -81,7 +81,7 @@ package struct PoolJoin: Sendable {
             isMember = true
             let answer = try Self.read(JoinAnswerDocument.self, data)
             try store(answer, attempt)
-            return Joined(poolName: answer.poolName, server: answer.serverID, warnings: answer.warnings ?? [])
+            return Joined(poolName: answer.poolName, server: answer.serverID, warnings: (answer.warnings ?? []).map(\.whole))
         } catch {
             // The pool may have stored the key in its log, in this attempt or in the one that it resumes. The key is then kept, so that the
             // next attempt can use it.

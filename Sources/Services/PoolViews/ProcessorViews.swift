@@ -1,4 +1,3 @@
-import PoolMessages
 package import APIDocuments
 package import PoolModel
 package import PoolRequests
@@ -100,9 +99,9 @@ extension PoolView {
     }
 
     /// The warnings for a server that joins with these CPUs and roles. Nil if there are none.
-    package func joinWarnings(for processor: ProcessorFacts?, _ name: ServerName, _ roles: ServerRoles?) -> [String]? {
+    package func joinWarnings(for processor: ProcessorFacts?, _ name: ServerName, _ roles: ServerRoles?) -> [FindingDocument]? {
         guard let processor, roles?.contains(.virtualMachine) == true else { return nil }
-        let warnings = effects(of: processor, on: name).map(\.words)
+        let warnings = effects(of: processor, on: name).map { FindingDocument($0) }
         return warnings.isEmpty ? nil : warnings
     }
 

@@ -5,7 +5,7 @@ import { menuItem } from "../base/dangers.js";
 import { arrival, usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits } from "../base/words.js";
+import { count, digits, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, leaveAfter, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Menu } from "../components/dialog.js";
@@ -184,7 +184,7 @@ export function NetworkScreen({ name }) {
     <section class="card state network">
       <div class="now"><${Status} status=${readiness(network)} /></div>
       <${CheckResult} check=${check} onDismiss=${() => setCheck({})} />
-      <${Notes} notes=${network.warnings} />
+      <${Notes} notes=${network.warnings?.map(({ cause, remedy }) => withRemedy(cause, remedy))} />
       <${Facts}
         facts=${[
           ["Kind", kindOf(network)],

@@ -47,6 +47,14 @@ import Testing
         #expect(found.elements.map(\.name) == ["web.1"] && byMAC.elements == found.elements)
     }
 
+    @Test("the warning about a bridge for users has a code")
+    func warnsOfOpenBridge() async throws {
+        let changed = try await scene.send("PATCH", "/v1/networks/xenbr0", #"{"everyone": true}"#)
+
+        let warnings = try changed.document(NetworkDocument.self).warnings ?? []
+        #expect(warnings.map(\.code) == [Message.guestsReachServers.code])
+    }
+
     @Test("a deleted network is no bridge, although the servers still report it")
     func deletedNetwork() async throws {
         for server in await scene.gateway.state.activeServers {

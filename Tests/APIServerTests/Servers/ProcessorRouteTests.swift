@@ -95,7 +95,8 @@ struct ProcessorRouteTests {
             .baselineLowered(server: "gamma", features: ["erms"], rest: 0),
             .machinesAboveBaseline(server: "gamma", vms: ["web01"], rest: 0),
         ]
-        #expect(warnings == expected.map(\.words))
+        #expect(warnings.map(\.code) == expected.map(\.code))
+        #expect(warnings.map(\.whole) == expected.map(\.words))
     }
 
     @Test("another vendor causes a warning, but missing information does not")
@@ -108,7 +109,7 @@ struct ProcessorRouteTests {
         let silent = try await Self.join(scene, Self.document("", vendor: ""), dryRun: true).document(JoinCheckedDocument.self)
 
         let expected: Message = .vendorsDiffer(server: "gamma", vendor: "AuthenticAMD", other: "GenuineIntel")
-        #expect(other.warnings == [expected.words])
+        #expect(other.warnings == [FindingDocument(expected)])
         #expect(none.warnings == nil && silent.warnings == nil)
     }
 

@@ -25,13 +25,14 @@ struct StorageSearchTests {
     private func answer(_ content: String = "free", at location: String = "a", version: String? = nil, caveats: [String] = [])
         -> ServerOffersDocument
     {
-        let offer = StorageOfferDocument(address: "a", location: location, content: content, version: version, warnings: caveats)
+        let warnings = caveats.map { FindingDocument(cause: "", code: $0) }
+        let offer = StorageOfferDocument(address: "a", location: location, content: content, version: version, warnings: warnings)
         return ServerOffersDocument(server: "alpha", offers: [offer])
     }
 
     @Test("the worst finding and the oldest version count")
     func joins() throws {
-        let answers = [answer(version: "4.2"), answer("other-pool", version: "3", caveats: ["full-copies"])]
+        let answers = [answer(version: "4.2"), answer("other-pool", version: "3", caveats: ["caveat-full-copies"])]
 
         let offer = try StorageVerdict.offer(of: "a", from: answers)
 

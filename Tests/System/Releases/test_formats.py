@@ -24,6 +24,12 @@ class Releases(unittest.TestCase):
             released = json.loads("".join(lines(release / "openapi.json.xz")))
             self.assertEqual(list(api.Comparison(released, json.loads(OPENAPI)).breaks()), [], release.name)
 
+    def test_warnings_have_one_shape(self):
+        for name, document in json.loads(OPENAPI)["components"]["schemas"].items():
+            if warnings := document.get("properties", {}).get("warnings"):
+                shape = "ConfigurationWarning" if name in ("Machine", "MachineCreated") else "Finding"
+                self.assertEqual(warnings["items"], {"$ref": f"#/components/schemas/{shape}"}, name)
+
     def test_each_field_has_a_record(self):
         present = schema.Schema()
         for release in RELEASES:

@@ -7,7 +7,7 @@ struct WarningPrinter: Sendable {
     private let printed = SeenTexts()
 
     func show(_ warning: FindingDocument) {
-        let text = warning.cause.followed(by: warning.remedy)
+        let text = warning.whole
         guard printed.insert(text) else { return }
         Console.warn([text])
         ReportCollector.add(.warning(warning))

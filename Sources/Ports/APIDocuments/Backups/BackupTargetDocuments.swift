@@ -32,7 +32,7 @@ package struct BackupTargetDocument: PageElement {
     package var checkedAt: APITime?
     package var fault: BackupFaultDocument?
     package var tasks: [UInt64]
-    package var warnings: [BackupFaultDocument]?
+    package var warnings: [FindingDocument]?
     package var connections: [StorageConnectionDocument]?
 
     package static let listKey = "targets"

@@ -18,7 +18,7 @@ package struct NetworkDocument: PageElement {
     package var servers: [NetworkServerDocument]
     package var machineCount: Int
     package var interfaces: [NetworkInterfaceDocument]?
-    package var warnings: [String]?
+    package var warnings: [FindingDocument]?
 
     package static let listKey = "networks"
     package static let schema = SchemaNotes(
@@ -42,11 +42,7 @@ package struct NetworkDocument: PageElement {
             Field("servers", "Its state on each server that can run machines."),
             Field("machineCount", "The number of machines in it that the reader sees."),
             Field("interfaces", "The interfaces in it that the reader sees, at most 1,000. Only in the answer about a single network."),
-            Field(
-                "warnings",
-                """
-                Sentences about risks of the settings. Only in the answer about a single network, and absent if there are none.
-                """),
+            Field("warnings", "The risks of the settings. Only in the answer about a single network, and absent if there are none."),
         ])
 
     package init(

@@ -50,6 +50,9 @@ package struct FindingDocument: APIObject {
         self.code = code
         self.remedy = remedy
     }
+
+    /// The cause and the advice, for a terminal.
+    package var whole: String { cause.followed(by: remedy) }
 }
 
 package struct ServerFailoverCapacityDocument: APIObject {

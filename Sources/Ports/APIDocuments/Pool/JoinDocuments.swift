@@ -66,7 +66,7 @@ package struct JoinAnswerDocument: APIObject {
     package var authorityKey: String
     package var roles: [String]
     package var members: [MemberDocument]
-    package var warnings: [String]?
+    package var warnings: [FindingDocument]?
     package var generation: UInt64?
 
     package static let schema = SchemaNotes(
@@ -80,18 +80,13 @@ package struct JoinAnswerDocument: APIObject {
             Field("authorityKey", "The authority's private key in PEM."),
             Field("roles", .role, "The roles that the token granted: `vm`, `utility` or both. Empty for a witness."),
             Field("members", "All members, including the new server."),
-            Field(
-                "warnings",
-                """
-                One sentence for each pair of servers, and direction, between which virtual machines cannot migrate live. Absent if there \
-                are none.
-                """),
+            Field("warnings", "The effects of the server's CPUs on live migration. Absent if there are none."),
             Field("generation", "The generation of the pool. Absent if the pool was never started again on one server."),
         ])
 
     package init(
         pool: String, poolName: String, serverID: UInt64, certificate: String, authorityCertificate: String, authorityKey: String,
-        roles: [String], members: [MemberDocument], warnings: [String]? = nil, generation: UInt64? = nil
+        roles: [String], members: [MemberDocument], warnings: [FindingDocument]? = nil, generation: UInt64? = nil
     ) {
         self.pool = pool
         self.poolName = poolName
@@ -112,7 +107,7 @@ package struct JoinCheckedDocument: APIObject {
     package var roles: [String]
     package var clockDifferenceMilliseconds: Int64
     package var members: [MemberDocument]
-    package var warnings: [String]?
+    package var warnings: [FindingDocument]?
 
     package static let schema = SchemaNotes(
         "JoinChecked", "The answer to a join with dryRun: the join would succeed.",
@@ -129,7 +124,7 @@ package struct JoinCheckedDocument: APIObject {
 
     package init(
         pool: String, poolName: String, roles: [String], clockDifferenceMilliseconds: Int64, members: [MemberDocument],
-        warnings: [String]? = nil
+        warnings: [FindingDocument]? = nil
     ) {
         self.pool = pool
         self.poolName = poolName

@@ -89,7 +89,7 @@ package struct StorageOfferDocument: APIObject {
     package var capacityMiB: Int?
     package var paths: Int?
     package var version: String?
-    package var warnings: [String]
+    package var warnings: [FindingDocument]
 
     package static let schema = SchemaNotes(
         "StorageOffer", "An export, a share, a LUN or a pool of Ceph.",
@@ -101,12 +101,12 @@ package struct StorageOfferDocument: APIObject {
             Field("capacityMiB", "Its size."),
             Field("paths", "The working paths to a LUN."),
             Field("version", "The newest version of NFS that works."),
-            Field("warnings", "The codes of what will be slow or risky there."),
+            Field("warnings", "The work that will be slow or risky there."),
         ])
 
     package init(
         address: String, location: String? = nil, content: String, detail: String? = nil, capacityMiB: Int? = nil, paths: Int? = nil,
-        version: String? = nil, warnings: [String]
+        version: String? = nil, warnings: [FindingDocument]
     ) {
         self.address = address
         self.location = location

@@ -47,6 +47,20 @@ enum WarningWords {
         vm firewall {vm} --allow tcp:22`].
         """,
         .fixedAddressesChanged: "The fixed addresses of {vm} have changed to: {addresses?{addresses}|none}.",
+        .guestsReachServers: """
+        The guests of users can reach each server that has an address on {bridge}, and all that its switch leads to. A VLAN or a \
+        private network keeps them apart.
+        """,
+        .interfaceHasReservedAddress: """
+        The virtual machine "{vm}" has {addresses:and}, which is the address of a name server or of a server.
+        """,
+        .interfaceOfExcludedGroup: """
+        The virtual machine "{vm}" keeps its interface here, although its group may not use the network.
+        """,
+        .interfacesOlderThanRange: """
+        Some interfaces are older than the range, and have no address from it. The filter drops their packets if they use one. => Give \
+        each of these interfaces an address.
+        """,
         .migrationBreaksRule: "The migration of {vm} to {server} breaks {breach}.",
         .migrationCarriesDisks: "These disks of {vm} go along to repository {repository}: {disks}.",
         .migrationPausesGuest: """

@@ -35,7 +35,7 @@ package enum NetworkText {
         list.add("firewall", network.firewall.isEmpty ? ["no rules"] : network.firewall)
         list.add("servers", network.servers.map { "\($0.server): \($0.status)\($0.cause.map { ". \($0)" } ?? "")" })
         list.add("interfaces", (network.interfaces ?? []).map { ([$0.vm, $0.mac] + $0.addresses).joined(separator: " ") })
-        list.add("warnings", network.warnings ?? [])
+        list.add("warnings", (network.warnings ?? []).map(\.whole))
         return list
     }
 

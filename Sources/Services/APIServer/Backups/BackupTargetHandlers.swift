@@ -281,7 +281,7 @@ extension BackupTargetDocument {
         readOnly = target.writeObstacle != nil
         bandwidthMbps = target.access.bandwidth > 0 ? target.access.bandwidth : nil
         let risks = definition.warnings(beside: state.repositories)
-        warnings = risks.isEmpty ? nil : risks.map { BackupFaultDocument($0, true) }
+        warnings = risks.isEmpty ? nil : risks.map { FindingDocument($0) }
         connections = target.access.source.map { StorageConnectionDocument.all(to: $0, at: target.access.address, state) }
         objectLockDays = definition.lockDays > 0 ? definition.lockDays : nil
         checkedAt = target.checks > 0 || !target.checkFailure.isEmpty ? APITime(target.checkedAt) : nil

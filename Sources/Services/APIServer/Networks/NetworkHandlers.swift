@@ -146,33 +146,21 @@ extension NetworkDocument {
             }
         }
         guard state.isComplete, isDefined else { return }
-        var found: [String] = []
-        if case .bridge = network.kind, everyone || !groups.isEmpty {
-            found.append(
-                """
-                The guests of users can reach each server that has an address on \(bridge), and all that its switch leads to. A VLAN or a \
-                private network keeps them apart.
-                """)
-        }
+        var found: [Message] = []
+        if case .bridge = network.kind, everyone || !groups.isEmpty { found.append(Message.guestsReachServers(bridge: bridge)) }
         if ports.contains(where: { _, interface in
             !interface.settings.setsOwnAddress && network.ranges.contains { interface.settings.address(of: $0.version) == nil }
         }) {
-            found.append(
-                """
-                Some interfaces are older than the range, and have no address from it. The filter drops their packets if they use one. \
-                Give each of these interfaces an address.
-                """)
+            found.append(Message.interfacesOlderThanRange)
         }
         let reserved = state.serverAddresses(in: network) + network.nameServers
         for (stored, interface) in ports.filter({ $0.interface.settings.allAddresses.contains(where: reserved.contains) }).prefix(8) {
-            let held = interface.settings.allAddresses.filter(reserved.contains).map(\.description).joined(separator: " and ")
-            found.append(
-                "The virtual machine \"\(stored.machine.name)\" has \(held), which is the address of a name server or of a server.")
+            let held: [String] = interface.settings.allAddresses.filter(reserved.contains).map(\.description)
+            found.append(Message.interfaceHasReservedAddress(vm: stored.machine.name, addresses: held))
         }
         if let foreign = members.first(where: { $0.machine.group != nil && !network.admits($0.machine.group) }) {
-            found.append(
-                "The virtual machine \"\(foreign.machine.name)\" keeps its interface here, although its group may not use the network.")
+            found.append(Message.interfaceOfExcludedGroup(vm: foreign.machine.name))
         }
-        warnings = found.isEmpty ? nil : found
+        warnings = found.isEmpty ? nil : found.map { FindingDocument($0) }
     }
 }

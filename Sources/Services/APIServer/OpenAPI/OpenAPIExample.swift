@@ -46,7 +46,7 @@ enum OpenAPIExample {
         "CreateRepository.source", "ChangeRepository.source", "StorageSource.portals", "StorageSource.user", "StorageSource.secret",
         "StorageSearch.path", "StorageSearch.local", "ServerOffers.fault", "ServerOffers.cause", "StorageOffer.detail",
         "StorageOffer.paths", "StorageConnection.fault", "StorageConnection.cause", "Repository.portals", "Repository.connections",
-        "Repository.lockedBy", "Repository.warnings",
+        "Repository.lockedBy", "Repository.warnings", "JoinAnswer.warnings", "JoinChecked.warnings",
         "CreateMachine.devices", "ChangeMachine.devices", "Requirements.devices", "DeviceLocation.blockedReason",
         "ServerDevice.blockedCode",
         "ServerDevice.blockedReason", "DeviceSettings.removeServers", "DeviceSettings.removeGroups", "DeviceSettings.allowDifferentData",
@@ -125,7 +125,7 @@ enum OpenAPIExample {
 
     private static let words = [
         "StorageSource.address": "nfs://nas/vol/vms", "StorageOffer.address": "nfs://nas/vol/vms", "Repository.source": "nfs://nas/vol/vms",
-        "StorageOffer.content": "free", "StorageOffer.version": "4.2", "StorageOffer.warnings": "full-reads",
+        "StorageOffer.content": "free", "StorageOffer.version": "4.2",
         "PackageUpdate.name": "openssl", "PackageUpdate.version": "3.5.4-1", "installedVersion": "3.5.1-1",
         "initiator": "iqn.1993-08.org.debian:01:5f0c3a526a0e",
         "DeviceLocation.product": "8086:10d3", "ServerDevice.product": "8086:10d3", "ServerDevice.label": "Ethernet controller",
@@ -167,7 +167,7 @@ enum OpenAPIExample {
         "Remedy.text": "Look at the list.", "action": "vm-ls", "commandLine": "For a list, use `ovm vm ls`.",
         "Event.code": "machine-will-start", "code": "unknown-name", "detail": "There is no virtual machine \"web09\".",
         "ProcessorGap.features": "avx512f", "ProcessorGap.vendor": "AuthenticAMD", "ProcessorGap.server": "bravo",
-        "warnings": "Server bravo lowers the CPU baseline of the pool.", "MigrationTargets.targets": "bravo",
+        "MigrationTargets.targets": "bravo",
         "note": "own", "entry": "1797757214000-7-data01", "owner": "anna", "group": "shop", "label": "backup script",
         "deviceCode": "GmRhmhcxhwAzkoEqiMEg_DnyEysNkuNhszIySk9eS", "userCode": "WDJB-MJHT",
         "SetCertificate.chain": "-----BEGIN CERTIFICATE-----…", "SetCertificate.privateKey": "…",

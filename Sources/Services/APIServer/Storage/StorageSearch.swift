@@ -162,6 +162,6 @@ struct StorageSearch: Handlers {
         return StorageOfferDocument(
             address: offer.address, location: given(offer.location), content: offer.content.rawValue, detail: given(offer.detail),
             capacityMiB: offer.capacity?.count, paths: offer.paths > 0 ? offer.paths : nil, version: given(offer.version),
-            warnings: offer.caveats.map(\.rawValue))
+            warnings: offer.caveats.map { FindingDocument($0.message) })
     }
 }

@@ -27,11 +27,11 @@ enum StorageVerdict {
                 remedy: "Choose an empty LUN, or make a new one on the array.")
         }
         let worst = offers.first { $0.content == StorageContent.otherPool.rawValue } ?? first
-        let caveats = offers.flatMap(\.warnings)
+        let caveats = offers.flatMap(\.warnings).map(\.code)
         var joined = StorageOffer(address: address, location: first.location ?? "", detail: worst.detail ?? "")
         joined.content = StorageContent(rawValue: worst.content) ?? .unknown
         joined.version = offers.compactMap(\.version).min() ?? ""
-        joined.caveats = StorageCaveat.allCases.filter { caveats.contains($0.rawValue) }
+        joined.caveats = StorageCaveat.allCases.filter { caveats.contains($0.message.code) }
         return joined
     }
 

@@ -106,7 +106,7 @@ struct NetworkCommands: AsyncParsableCommand {
                 request.settings?.firewall = firewall
                 let network = try await client.settled(try await client.call(NetworkAPI.createNetwork, body: request))
                 try console.confirm(network, NetworkText.sentence(of: network, "created"))
-                Console.warn(network.warnings)
+                Console.warn(network.warnings?.map(\.whole))
                 guard !network.servers.contains(where: { $0.status == "ready" }) else { return }
                 if network.servers.contains(where: { $0.status == "pending" }) {
                     Console.complain("The servers are still making the network. See the result with `ovm network show \(name)`.")
@@ -186,7 +186,7 @@ struct NetworkCommands: AsyncParsableCommand {
                 request.removeGroups = removeGroup.names
                 let network = try await client.call(NetworkAPI.changeNetwork, name, body: request)
                 try console.confirm(network, "Network \(network.name) was changed.")
-                Console.warn(network.warnings)
+                Console.warn(network.warnings?.map(\.whole))
             }
         }
     }

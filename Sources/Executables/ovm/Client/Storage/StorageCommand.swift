@@ -90,7 +90,7 @@ struct StorageCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
                 var added = try await client.addRepository(request)
                 let warnings = added.warnings
-                Console.warn(warnings?.map { $0.cause.followed(by: $0.remedy) })
+                Console.warn(warnings?.map(\.whole))
                 if let task = added.task {
                     guard !wait.noWait else { return try console.confirm(added, "Task \(task) is preparing repository \"\(added.name)\".") }
                     _ = try await client.finish(task)
