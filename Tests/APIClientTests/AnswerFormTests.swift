@@ -19,6 +19,7 @@ struct AnswerFormTests {
         #expect(try text(.table, style: TextStyle(hasHeadings: false)) == "owner  storage\ntier   1\n")
         #expect(try text(.name) == "owner\ntier\n")
         #expect(try text(.json).hasPrefix("{\n  \"tags\" : [\n"))
+        #expect(try text(.json).contains("\n  ],\n  \"vm\" : \"web01\"\n}"))
         #expect(
             try text(.yaml) == """
                 tags:
@@ -37,6 +38,7 @@ struct AnswerFormTests {
             try text(.json, isStream: true)
                 == #"{"tags":[{"key":"owner","value":"storage"},{"key":"tier","value":"1"}],"vm":"web01"}"# + "\n")
         #expect(try text(.yaml, isStream: true).hasPrefix("---\ntags:\n"))
+        #expect(try text(.yaml, isStream: true).hasSuffix("\nvm: web01\n"))
     }
 
     @Test("wide shows the columns that a normal table omits")
