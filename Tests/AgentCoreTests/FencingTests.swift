@@ -48,6 +48,31 @@ struct FencingTests {
         #expect(try Self.fence(of: server, in: scene).at - election >= Self.wait)
     }
 
+    /// A pool whose witness has been a follower for some time, and the other follower with a protected machine.
+    private static func sceneWithWitness() throws -> (LeaseScene, witness: LeaseServer, server: LeaseServer) {
+        let scene = try LeaseScene(hasWitness: true)
+        let witness = scene.servers[2]
+        if scene.leader === witness { scene.step(.transferMastership(target: scene.servers[0].id), on: witness) }
+        scene.elapse(.seconds(5))
+        let server = scene.followers()[0]
+        let machine = try scene.start(on: server)
+        try #require(try scene.state().protectedMachines(on: server.id) == [machine])
+        try #require(scene.leader?.id != witness.id)
+        return (scene, witness, server)
+    }
+
+    @Test("a witness that becomes the master waits only T, although it has not read the slots before")
+    func witnessAsNewMaster() throws {
+        let (scene, witness, server) = try Self.sceneWithWitness()
+        server.powerOff()
+        let election = scene.now
+        scene.step(.transferMastership(target: witness.id), on: try scene.master())
+        let fence = try Self.fence(of: server, in: scene)
+
+        #expect(scene.leader?.id == witness.id)
+        #expect((Self.wait...Self.wait + .seconds(2)).contains(fence.at - election))
+    }
+
     @Test("a server without protected machines is not fenced")
     func nothingToFree() throws {
         let scene = try LeaseScene()

@@ -20,6 +20,7 @@ final class LeaseServer {
     var holderWake = MonotonicInstant.zero
     var status: HolderStatus?
     var guests: [Guest] = []
+    var isWitness = false
     var hasNetwork = true
     var writesSlots = true
     var readsSlots = true
@@ -41,6 +42,7 @@ final class LeaseServer {
             pool: AgentScene.pool, server: id, storage: UniqueIdentifier(high: 2, low: id.number), hardware: nil, boot: boot,
             run: UniqueIdentifier(high: 9, low: id.number), version: "test")
     }
+    var facts: ServerFacts { isWitness ? AgentScene.facts : LeaseScene.facts }
     var running: Int { guests.count { $0.pauses == 0 } }
 
     func powerOff() {
@@ -111,17 +113,18 @@ final class LeaseScene {
     private var later: [(at: MonotonicInstant, work: () -> Void)] = []
     private var nextClient: UInt64 = 0
 
-    /// A pool whose servers all have confirmed their holders.
-    init(servers count: Int = 3, withSlots: Bool = true, raft: RaftSettings = LeaseScene.calmRaft) throws {
+    /// A pool whose servers all have confirmed their holders. A witness is the last server, and has no holder and no repository.
+    init(servers count: Int = 3, withSlots: Bool = true, hasWitness: Bool = false, raft: RaftSettings = LeaseScene.calmRaft) throws {
         servers = (1...count).map(LeaseServer.init)
+        servers[count - 1].isWitness = hasWitness
         var settings = AgentSettings()
         settings.raft = raft
         let (disk, coder) = (try Self.disk(of: servers, withSlots: withSlots), AgentScene.Coding())
         let stored = StoredPool(disk, decoder: coder, entriesInMemory: raft.entriesInMemory)
         for server in servers {
-            server.holder = LeaseHolder(boot: server.boot)
+            if !server.isWitness { server.holder = LeaseHolder(boot: server.boot) }
             server.agent = try Agent(
-                identity: server.identity, settings: settings, stored: stored, coder: coder, initialPeers: [], facts: Self.facts,
+                identity: server.identity, settings: settings, stored: stored, coder: coder, initialPeers: [], facts: server.facts,
                 seed: server.id.number, now: time)
             carry(server.agent?.start() ?? [], of: server)
         }
@@ -129,7 +132,8 @@ final class LeaseScene {
         try submit(.addRepository(RepositoryDefinition(name: try #require(RepositoryName("main")), place: Self.repository)))
         try elapse { scene in
             guard let state = scene.leader?.agent?.state, let terms = state.leaseTerms else { return false }
-            return state.activeServers.allSatisfy { state.canProtect(on: $0.id) && $0.lease.holder.asOf >= terms.since }
+            let hosts = state.activeServers.filter { !$0.isWitness }
+            return hosts.allSatisfy { state.canProtect(on: $0.id) && $0.lease.holder.asOf >= terms.since }
         }
     }
 
@@ -146,7 +150,8 @@ final class LeaseScene {
         let members = try servers.map {
             NewServer(
                 name: try #require(ServerName("server\($0.id.number)")), peerAddress: "10.0.0.\($0.id.number):1",
-                apiAddress: "10.0.0.\($0.id.number):2", roles: .all, key: try AgentScene.digest(UInt8(10 + $0.id.number)),
+                apiAddress: "10.0.0.\($0.id.number):2", roles: $0.isWitness ? [] : .all,
+                key: try AgentScene.digest(UInt8(10 + $0.id.number)),
                 storage: $0.identity.storage)
         }
         let ids = servers.map(\.id)
@@ -171,7 +176,7 @@ final class LeaseScene {
             let identity = server.identity
             let hello = ServerHello(
                 server: server.id, session: SessionNumber(1), boot: server.boot, run: identity.storage, storage: identity.storage,
-                hardware: nil, formatVersion: 1, agentVersion: "test", facts: facts, unmanagedDomains: [], addresses: nil)
+                hardware: nil, formatVersion: 1, agentVersion: "test", facts: server.facts, unmanagedDomains: [], addresses: nil)
             add(.hello(hello), as: .server(server.id))
             add(.released(server: server.id, session: SessionNumber(1)), as: .server(server.id))
         }
