@@ -73,6 +73,22 @@ struct FencingTests {
         #expect((Self.wait...Self.wait + .seconds(2)).contains(fence.at - election))
     }
 
+    @Test("a witness that becomes the master knows the reported beats, so it does not fence a server with a copy of the slots")
+    func witnessKnowsReportedBeats() throws {
+        let (scene, witness, server) = try Self.sceneWithWitness()
+        let slot = try #require(try scene.record(of: server).lease.slot)
+        let beforeCopy = scene.slots[slot]
+        scene.elapse(.seconds(4))
+        // The others see the same if the server loses its network, and has written its last beats to a copy.
+        server.powerOff()
+        scene.slots[slot] = beforeCopy
+        scene.step(.transferMastership(target: witness.id), on: try scene.master())
+        scene.elapse(Self.wait + .seconds(3))
+
+        #expect(scene.leader?.id == witness.id)
+        #expect(scene.fences.isEmpty)
+    }
+
     @Test("a server without protected machines is not fenced")
     func nothingToFree() throws {
         let scene = try LeaseScene()

@@ -137,14 +137,15 @@ struct LeaseKeeper: Sendable {
         var proposals = Proposals()
         isDue = false
         nextDeadline = nil
+        slots.follow(terms)
         // A witness reads only as the master, through helpers. The time before that must not count as a fault of the storage.
         let canRead = office != nil || state.servers[pass.identity.server]?.isWitness != true
-        slots.follow(canRead ? terms : nil)
+        if !canRead { slots.forgetReads() }
         faults.follow(lastRead: pass.isVoter ? slots.lastReadEnd : nil)
         guard let terms else { return proposals }
         checkSlots(state, pass, &effects)
         let count = state.servers.values.reduce(0) { max($0, ($1.lease.slot ?? -1) + 1) }
-        var demand = SlotWatch.Demand(isSeen: terms.slots?.isSeen(in: pass.facts) ?? false, isVoter: pass.isVoter, count: count)
+        var demand = SlotWatch.Demand(isSeen: terms.slots?.isSeen(in: pass.facts) ?? false, isVoter: pass.isVoter && canRead, count: count)
         if let verdict = office?.judge.judge(state, terms, slots, faults, pass.identity, at: now) {
             proposals.fences = verdict.fenced.map { ($0.server, .lease(server: $0.server, session: $0.session, .fenced($0.cause))) }
             effects += verdict.notices.map { .notice(.warning, $0) }

@@ -69,6 +69,14 @@ struct SlotWatch: Sendable {
         terms = present
     }
 
+    /// Keeps the beats that the servers have reported, because a later read needs them to notice a copy of the slots.
+    mutating func forgetReads() {
+        var fresh = SlotWatch(firstNumber: nextNumber)
+        fresh.terms = terms
+        fresh.reports = reports
+        self = fresh
+    }
+
     // MARK: Reads
 
     /// Begins a read if one is due.
