@@ -1,9 +1,11 @@
 import Foundation
+import PoolModel
 import PoolStateMachine
 import RaftCore
 import WireFormat
 
 // `make freeze` keeps the values of the round trips as samples of the release. Otherwise `record` only encodes.
+// The kind of a command ends with its `minimumFormat`, which `make freeze` checks.
 
 private func recorded(_ bytes: [UInt8], as kind: String) -> [UInt8] {
     if let folder = ProcessInfo.processInfo.environment["OVM_RECORDS"] {
@@ -14,7 +16,10 @@ private func recorded(_ bytes: [UInt8], as kind: String) -> [UInt8] {
 }
 
 extension WireEntryCoding {
-    func record(_ entry: RaftEntry) -> [UInt8] { recorded(encode(entry), as: "Entry") }
+    func record(_ entry: RaftEntry) -> [UInt8] {
+        guard case .command(let logged) = entry.content else { return recorded(encode(entry), as: "Entry") }
+        return recorded(encode(entry), as: "Entry:\(logged.command.minimumFormat)")
+    }
 }
 
 extension WireStateSnapshotCoding {

@@ -17,10 +17,14 @@ def pack(path, text):
 
 def recorded(folder, present):
     """The messages that the Swift tests have written."""
+    releases = [file.read_text().splitlines() for file in schema.ROOT.glob("Tests/Releases/*/vocabulary.txt")]
     for line in sorted({line for file in folder.iterdir() for line in file.read_text().splitlines()}):
         kind, data = line.split(" ")
+        kind, _, minimum_format = kind.partition(":")
         if kind != "Digest":
             message = present.parse(kind, base64.b64decode(data))
+            if minimum_format and (fields := schema.too_new(present.used(message), int(minimum_format), releases)):
+                sys.exit(f"A release with format {minimum_format} cannot read {', '.join(fields)}. Raise `minimumFormat` for that command.")
             if kind == "PoolStateSnapshot":
                 message.ClearField("version")
                 message.ClearField("checksum")

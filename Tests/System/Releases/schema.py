@@ -72,6 +72,15 @@ def vocabulary():
     return sorted([*versions(), *Schema().fields(), *(word for file in MODEL.rglob("*.swift") for word in words(file.read_text()))])
 
 
+def too_new(fields, minimum_format, releases):
+    """The fields of a command that a release does not know, although its format admits the command. A release is its vocabulary."""
+    unknown = set()
+    for released in releases:
+        if any(int(line.split()[2]) >= minimum_format for line in released if line.startswith("version newestFormat ")):
+            unknown |= fields - {line.split()[1] for line in released if line.startswith("field ")}
+    return sorted(unknown)
+
+
 def breaks(released, present):
     """The differences between two vocabularies that a pool would not survive."""
     gone = Counter(released) - Counter(present)

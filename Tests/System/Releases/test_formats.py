@@ -51,6 +51,11 @@ class PlantedChanges(unittest.TestCase):
                                ([field, "version f 2", "word A new"], 0), ([field.replace("1", "3"), "version f 2"], 1)]:
             self.assertEqual(len(list(schema.breaks([field, "version f 1"], present))), count, present)
 
+    def test_minimum_format(self):
+        releases = [["field A.old 1", "version newestFormat 1"], ["field A.old 1", "field A.new 2", "version newestFormat 2"]]
+        for fields, minimum_format, found in ({"A.old"}, 1, []), ({"A.old", "A.new"}, 1, ["A.new"]), ({"A.new"}, 2, []):
+            self.assertEqual(schema.too_new(fields, minimum_format, releases), found)
+
     def test_api(self):
         def document(request, answer, parameters=(), path="/a"):
             def body(name):
