@@ -117,6 +117,14 @@ class Test:
 
         until(f"{count} servers", lambda: reachable() == [True] * count, pause=10)
 
+    def fetches_token(self, server, password):
+        answers = {"Address of a server": self.first.ip, f"{self.key}.*type yes": "yes", "Name:": "admin", "Password:": password}
+        for question, text in answers.items():
+            if server.shows(f"{question}|(tries again)")[1]:
+                return False
+            server.press(f"{text}\n")
+        return not server.shows("Joining the pool|(tries again)")[1]
+
     def found(self):
         server = self.first
         with step(server.name, "BIOS boots the CD, and the answer file installs the server"):
@@ -178,20 +186,20 @@ class Test:
             expect(server.disk.stat().st_mtime_ns, before)
             server.press("erase\n")
             server.await_installation()
-        with step(server.name, "it joins as a witness with the login of the administrator, at the second attempt"):
+        with step(server.name, "it joins as a witness with the login of the administrator, after a wrong password"):
             server.media = []
             server.switch_on()
-            for password in "a typing error", PASSWORD:
-                server.answer("Address of a server", self.first.ip)
-                server.answer(f"{self.key}.*type yes", "yes")
-                server.answer("Name:", "admin")
-                server.answer("Password:", password)
+            expect(self.fetches_token(server, "a typing error"), False)
+            # An emulated computer can exceed the time limits of the client.
+            expect(any(self.fetches_token(server, PASSWORD) for _ in range(4)), True)
             self.check_banner(server)
         with step(server.name, "root logs in on the console"):
             server.press("root\n")
             server.answer("Password:", PASSWORD)
-            server.answer("root@xen3", f"sysctl kernel.randomize_va_space=0; {SLOW_ELECTIONS}; systemctl restart ovm-agent; echo status $?")
-            expect(server.shows(r"status (\d)")[1], "0")
+            # Xen keeps only 128 characters for the console of Domain-0, and drops the rest.
+            for command in "sysctl kernel.randomize_va_space=0", SLOW_ELECTIONS, "systemctl restart ovm-agent":
+                server.answer("root@xen3", f"{command}; echo status $?")
+                expect(server.shows(r"status (\d)")[1], "0")
             self.await_members(3)
 
     def start_filer(self):
