@@ -10,6 +10,10 @@ from playwright.sync_api import expect, sync_playwright
 url, filer, image, work = sys.argv[1:]
 # The time for work of the emulated servers, in milliseconds.
 SLOW = 1_200_000
+# The slow clock of a server delays its pulse, and the page would take that for a lost connection. This script cannot reach a worker.
+LONGER_TIMEOUTS = """window.SharedWorker = undefined;
+    const startTimer = window.setTimeout;
+    window.setTimeout = (work, delay, ...rest) => startTimer(work, delay > 5000 ? 20 * delay : delay, ...rest);"""
 
 
 def press(where, name):
@@ -46,7 +50,9 @@ def add_storage(page, dialog):
     dialog.get_by_label("Location").fill(f"{filer}/vms")
     submit(dialog, "Add")
     row = page.get_by_role("row").filter(has_text=f"{filer}/vms")
-    expect(row).to_contain_text("Ready")
+    # The pool prefers this repository to the local ones only after both servers have reported it.
+    for text in "Ready", "xen1", "xen2":
+        expect(row).to_contain_text(text)
 
 
 def add_backup_target(page, dialog):
@@ -96,6 +102,7 @@ with sync_playwright() as playwright:
         executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium-headless-shell"),
         args=["--no-sandbox", "--no-proxy-server", "--ignore-certificate-errors"])
     tab = browser.new_page(reduced_motion="reduce")
+    tab.add_init_script(LONGER_TIMEOUTS)
     tab.set_default_timeout(SLOW)
     expect.set_options(timeout=SLOW)
     for step in log_in, lengthen_lease, add_storage, add_backup_target, upload_template, create_machine, back_up:

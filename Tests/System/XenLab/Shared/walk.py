@@ -14,6 +14,10 @@ options = dict(zip(sys.argv[5::2], sys.argv[6::2]))
 FIELDS = {"--iscsi": "iSCSI portals", "--chap-user": "CHAP user (optional)", "--password-file": "Password", "--user": "User", "--key-file": "Key"}
 # The time for work of the emulated servers, in milliseconds.
 SLOW = 600_000
+# The slow clock of a server delays its pulse, and the page would take that for a lost connection. This script cannot reach a worker.
+LONGER_TIMEOUTS = """window.SharedWorker = undefined;
+    const startTimer = window.setTimeout;
+    window.setTimeout = (work, delay, ...rest) => startTimer(work, delay > 5000 ? 20 * delay : delay, ...rest);"""
 
 
 def press(where, name):
@@ -81,6 +85,7 @@ with sync_playwright() as playwright:
         executable_path=os.environ.get("CHROMIUM", "/usr/bin/chromium-headless-shell"),
         args=["--no-sandbox", "--no-proxy-server", "--ignore-certificate-errors"])
     tab = browser.new_page(reduced_motion="reduce")
+    tab.add_init_script(LONGER_TIMEOUTS)
     tab.set_default_timeout(SLOW)
     for step in (log_in, add_storage, create_machine, start_machine):
         try:
