@@ -3,7 +3,7 @@
 
     test-iso.py ISO PROGRAM GUEST [PART]     PROGRAM is ovm for this computer, and GUEST a disk image
 
-The test ends after PART: found, join, guest, questions or browser.
+The test ends after PART: found, join, guest, questions or browser. With KEEP=1, the servers keep running after a failure.
 """
 
 import fcntl
@@ -235,8 +235,14 @@ def main(iso, program, image, last=PARTS[-1]):
     work = pathlib.Path(tempfile.mkdtemp(prefix="ovm-iso-", dir="/var/tmp"))
     print(f"The disks and the logs of the consoles are in {work}. They stay after a failure.", flush=True)
     test = Test(iso, program, image, work)
-    for part in PARTS[:PARTS.index(last) + 1]:
-        getattr(test, part)()
+    try:
+        for part in PARTS[:PARTS.index(last) + 1]:
+            getattr(test, part)()
+    except Exception as failure:
+        if os.environ.get("KEEP"):
+            print(f"{failure}\nThe servers run until Ctrl-C, in the namespaces of this test. Their password is {PASSWORD}", flush=True)
+            threading.Event().wait()
+        raise
     shutil.rmtree(work)
 
 
