@@ -209,6 +209,28 @@ struct DiskMoveTests {
         try pool.expectAtRest("/repo/disks/data.img")
     }
 
+    @Test("a recovered pool keeps the copy of a move, because the lost entries may have switched to it", arguments: [true, false])
+    func keepsCopyAfterRecovery(isMigration: Bool) throws {
+        var pool = try Pool()
+        let outcome = try isMigration ? pool.migrate(to: PoolScene.two, into: "other") : pool.move(to: "other")
+        _ = try pool.scene.task(outcome)
+        let lost = [PoolScene.one, PoolScene.two]
+
+        pool.scene.apply(.recoverPool(without: lost), by: .master(PoolScene.three))
+        for server in lost {
+            let session = pool.scene.session(of: server)
+            let death = pool.scene.apply(.declareDead(server: server, session: session))
+            #expect(Self.code(death) == nil)
+        }
+        pool.finishJobs()
+
+        let found = pool.scene.state.volumes.at("/other/disks/data.img")
+        guard case .failed(let cause)? = found?.state else { throw CancellationError() }
+        #expect(cause.code == Message.diskMayHaveMoved.code)
+        #expect(try pool.disk.state == .ready)
+        #expect(pool.scene.state.storageJobs.isEmpty)
+    }
+
     @Test("a moving disk cannot grow or move again, its machine cannot migrate, and its new repository stays")
     func excludesOthers() throws {
         var pool = try Pool(in: "main")

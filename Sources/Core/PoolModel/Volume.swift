@@ -115,7 +115,7 @@ package struct Volume: Hashable, Sendable {
     package var writeRecords: [WriteRecord] = []
     /// Set for the kind `export`.
     package var export: ExportMark?
-    /// Whether its content was ever complete.
+    /// Whether its content was ever complete. After a recovery of the pool, the copy of a move may have been so.
     package var wasReady = false
     /// Whether any data is accepted as its content.
     package var isRaw = false

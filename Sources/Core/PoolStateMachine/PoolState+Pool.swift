@@ -43,6 +43,7 @@ extension PoolState {
             .poolWasRecovered(
                 server: servers[survivor]?.name.text ?? survivor.description, lost: Array(names.prefix(10)), rest: max(0, names.count - 10))
         )
+        DiskMover.doubtCopies(&self)
         for server in left { serverTable.leaveOut(server.id) }
         for server in left { lose(server) }
         // The lost entries may have given out the next MAC addresses.

@@ -3,6 +3,7 @@ extension Message {
     package static let diskAlreadyThere = Message(code: "disk-already-there")
     package static let diskBeingMoved = Message(code: "disk-being-moved")
     package static let diskHasMoved = Message(code: "disk-has-moved")
+    package static let diskMayHaveMoved = Message(code: "disk-may-have-moved")
     package static let diskMoveComplete = Message(code: "disk-move-complete")
     package static let diskMoveIsEnding = Message(code: "disk-move-is-ending")
     package static let diskMoveUnderWay = Message(code: "disk-move-under-way")

@@ -58,8 +58,8 @@ extension PoolStorage {
                 context.note(old, .volumeChanged, .diskNotMoved(volume: old.name, cause: failure))
             }
             let settle = DiskMoveStep.settle(move, isSwitched: failure == nil)
-            next.nextSubjects = [.move(move.guest == nil ? release(move, leaving: settle.volume, job.id, context) : settle)]
-        case .settle(let move, _): next.nextSubjects = [.move(release(move, leaving: step.volume, job.id, context))]
+            next.nextSubjects = move.guest == nil ? release(move, leaving: settle.volume, job.id, &context) : [.move(settle)]
+        case .settle(let move, _): next.nextSubjects = release(move, leaving: step.volume, job.id, &context)
         case .remove(let id):
             guard let volume = volumes[id] else { break }
             if let failure {
@@ -82,10 +82,26 @@ extension PoolStorage {
 
     /// Makes the volume that stays ready.
     ///
-    /// - Returns: the step that deletes the other one.
-    private mutating func release(_ move: DiskMove, leaving: VolumeID, _ task: TaskID, _ context: ApplyContext) -> DiskMoveStep {
-        for id in [move.volumes.old, move.volumes.new] { setState(id == leaving ? .deleting(task) : .ready, of: id, at: context.index) }
-        return .remove(leaving)
+    /// - Returns: the step that deletes the other one, unless that is kept.
+    private mutating func release(_ move: DiskMove, leaving: VolumeID, _ task: TaskID, _ context: inout ApplyContext) -> [StorageJobSubject]
+    {
+        for id in [move.volumes.old, move.volumes.new] where id != leaving { setState(.ready, of: id, at: context.index) }
+        if keepIfDoubted(leaving, &context) { return [] }
+        setState(.deleting(task), of: leaving, at: context.index)
+        return [.move(.remove(leaving))]
+    }
+
+    /// Leaves a copy to the operator if `DiskMover.doubtCopies` has marked it, and returns whether that is so.
+    @discardableResult
+    mutating func keepIfDoubted(_ id: VolumeID, _ context: inout ApplyContext) -> Bool {
+        guard var copy = volumes[id], case .making = copy.state, copy.wasReady else { return false }
+        let repository = repositories[copy.repository]?.name
+        let cause: Message = .diskMayHaveMoved(volume: copy.name, repository: repository, path: path(of: copy))
+        copy.state = .failed(cause: cause)
+        copy.reserved = .zero
+        store(copy, at: context.index)
+        context.note(copy, .volumeFailed, cause)
+        return true
     }
 
     /// Refuses the removal of a repository while a guest may write to a copy in it.

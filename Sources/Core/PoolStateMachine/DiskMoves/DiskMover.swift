@@ -83,6 +83,22 @@ enum DiskMover {
         return true
     }
 
+    /// Marks the unfinished copies at a recovery. The lost end of the log may have switched to one, and deleted its original (hazard B21).
+    static func doubtCopies(_ state: inout PoolState) {
+        var copies: [VolumeID] = []
+        for job in state.storageJobs.values {
+            if case .copy(let move)? = job.moveStep { copies.append(move.volumes.new) }
+        }
+        for record in state.storage.migrations where state.machines[record.guest.machine]?.migration?.epoch == record.epoch {
+            copies += record.volumes.map(\.new)
+        }
+        for id in copies.sorted() {
+            guard var copy = state.volumes[id] else { continue }
+            copy.wasReady = true
+            state.storage.store(copy, at: state.appliedIndex)
+        }
+    }
+
     // MARK: After a migration
 
     /// Follows the migrations that have ended. A migration can end with almost any command, so this runs after each one.
@@ -98,6 +114,7 @@ enum DiskMover {
                 state.tasks[state.context.newTask] == nil
             else { continue }
             state.storage.change { $0.migrations.removeAll { $0 == record } }
+            for move in record.volumes { state.storage.keepIfDoubted(move.new, &state.context) }
             let obsolete = record.volumes.flatMap { [$0.old, $0.new] }.compactMap { state.volumes[$0] }.filter {
                 $0.state.job == record.task
             }

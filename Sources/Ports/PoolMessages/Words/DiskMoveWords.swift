@@ -12,6 +12,10 @@ enum DiskMoveWords {
         .diskHasMoved: """
         Disk "{volume}" has moved to repository "{repository}". Its path is now {path}.
         """,
+        .diskMayHaveMoved: """
+        The pool was recovered during a move. So the copy "{volume}" may be incomplete, or may have the newest data. => If the file of \
+        the original disk is gone, adopt the copy and attach it instead[: `ovm storage adopt {repository} --file {path}`].
+        """,
         .diskMoveComplete: """
         The disk has moved. Its former file stays in the bin for a day.
         """,
