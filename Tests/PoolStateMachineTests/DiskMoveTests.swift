@@ -231,6 +231,19 @@ struct DiskMoveTests {
         #expect(pool.scene.state.storageJobs.isEmpty)
     }
 
+    @Test("a disk stays where it is while an unmanaged domain of its machine may write to it")
+    func staysWithUnmanagedDomain() throws {
+        var pool = try Pool(isRunning: false)
+        let domain = UnmanagedDomain(machine: pool.id, domain: 7)
+        _ = try pool.move(to: "other")
+
+        pool.scene.see([domain], by: PoolScene.one)
+        pool.finishJobs()
+
+        try pool.expectAtRest("/near/disks/data.img")
+        expectRefused(try pool.move(to: "other"), .machineRunsUnmanaged)
+    }
+
     @Test("a moving disk cannot grow or move again, its machine cannot migrate, and its new repository stays")
     func excludesOthers() throws {
         var pool = try Pool(in: "main")

@@ -47,6 +47,9 @@ struct DiskMoveReview {
         try check(carried, of: machine)
         try requireRelocatable(carried, of: machine)
         guard let machine, let placement = machine.placement else {
+            if let machine, let sighting = state.sightings(of: machine.id).first {
+                throw Refused(.machineRunsUnmanaged, .snapshotOfUnmanagedDomain(vm: machine.name, instance: sighting.message))
+            }
             try requireCommonServer(for: volume, and: repository)
             return nil
         }

@@ -148,6 +148,7 @@ private struct DiskSwitch {
             newPaths[state.path(of: old)] = state.path(of: new)
         }
         guard let user else { return }
+        guard guest != nil || state.sightings(of: user.id).isEmpty else { return nil }
         guard let relocated = user.relocating(newPaths) else { return nil }
         machine = relocated
     }
