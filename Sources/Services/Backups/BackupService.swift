@@ -58,6 +58,17 @@ package actor BackupService: BackupPort {
         return (state, context)
     }
 
+    /// An election must not cost a backup that has taken hours, so this asks up to 20 times.
+    private func newestJob(_ id: TaskID?) async -> BackupJob? {
+        guard let id else { return nil }
+        for _ in 0..<20 {
+            let answer = await pool?.read(.linearizable, { state, _ in state })
+            if case .value(let state, _)? = answer { return state.backups.job(id) }
+            do { try await Task.sleep(for: .seconds(1)) } catch { return nil }
+        }
+        return nil
+    }
+
     private func expireFiles() async {
         while true {
             do { try await Task.sleep(for: .seconds(60)) } catch { return }
@@ -97,7 +108,7 @@ package actor BackupService: BackupPort {
         let keeper = TargetKeeper(operation: operation, store: store) { await self.commit($0, about: operation.target.name) }
         return await BackupWorker(
             operation: operation, state: state, store: store, captures: captures, clock: clock, threads: threads, progress: progress,
-            keeper: keeper, writes: writes, newestState: { await self.read()?.state }
+            keeper: keeper, writes: writes, newestState: { await self.read()?.state }, newestJob: { await self.newestJob(operation.job) }
         ).perform()
     }
 

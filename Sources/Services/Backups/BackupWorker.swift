@@ -23,6 +23,8 @@ struct BackupWorker: Sendable {
     let keeper: TargetKeeper
     let writes: any WriteRecordPort
     let newestState: @Sendable () async -> PoolState?
+    /// See `AttestedImage`.
+    let newestJob: @Sendable () async -> BackupJob?
 
     private var access: BackupAccess { operation.target.access }
 
@@ -84,7 +86,7 @@ struct BackupWorker: Sendable {
         var images: [BackupImage] = []
         var ways: [BackupReading] = newest == nil || needsHealing(machine.uuid, listed) ? [.noBase] : []
         for (disk, captured) in zip(disks, capture.images) {
-            var image = BackupImage(name: disk.device, captured: captured)
+            var image = BackupImage(name: disk.device, captured: isRunning ? captured : attested(captured, of: disk.disk))
             let way = await recorded.add(to: &image, after: newest)
             ways.append(way ?? BackupReading(captured.tracking))
             images.append(image)
@@ -108,7 +110,7 @@ struct BackupWorker: Sendable {
         labels["repository"] = disk.repository.text
         let subject = BackupSubject(kind: .disk, identifier: disk.place.label.identity, name: disk.place.label.name.text, labels: labels)
         let capture = try await captures.capture(CaptureRequest(disks: [.volume(disk.place)], isRunning: false))
-        let images = capture.images.map { BackupImage(name: "disk", captured: $0) }
+        let images = capture.images.map { BackupImage(name: "disk", captured: attested($0, of: .volume(disk.place))) }
         let receipt = try await send(
             BackupContent(subject: subject, time: clock.now().wall, files: [:], disks: images), of: capture, after: listed)
         await capture.end(.release)
@@ -181,6 +183,13 @@ struct BackupWorker: Sendable {
         }
     }
 
+    /// The file of a volume shows each write by its time, and nobody writes to a snapshot.
+    private func attested(_ image: any CapturedImage, of disk: CaptureRequest.Disk) -> any CapturedImage {
+        if case .volume(let place) = disk, place.repository.kind.hasFiles { return image }
+        guard image.dependsOnPlacement else { return image }
+        return AttestedImage(image: image, attempt: operation.attempt, newestJob: newestJob)
+    }
+
     /// The reason why the images may not have shown one moment.
     private func fault(of capture: any Capture) async -> VolumeError? {
         let images = capture.images
@@ -211,6 +220,7 @@ struct BackupWorker: Sendable {
             let fault = error.kind == .local ? await fault(of: capture) : nil
             await capture.end(.release)
             if let fault { throw fault }
+            if error.detail == AttestedImage.refusal.message { throw AttestedImage.refusal }
             throw error
         }
     }
