@@ -142,6 +142,28 @@ struct WarningTests {
         #expect(try begun.warningCodes().contains(Message.migrationCarriesDisks.code), "\(begun.text)")
     }
 
+    @Test("the rollback of an administrator does not bring back the path of a writable disk that is gone")
+    func uncopiedDisk() async throws {
+        let storage = try await poolWithWard()
+        let scene = storage.scene
+        let taken = try await scene.send("POST", "/v1/vms/ward/snapshots", #"{"name": "old"}"#)
+        try await storage.end(taken.document(TaskBegunDocument.self).task.id)
+        let made = try await scene.send("POST", "/v1/volumes", #"{"name": "bait", "sizeMiB": 8, "repository": "local"}"#)
+        let bait = try made.document(VolumeDocument.self)
+        _ = try await scene.send("POST", "/v1/vms/ward/disks", #"{"disk": "\#(bait.path),raw,xvdf,w"}"#)
+        let back = try await scene.send("POST", "/v1/vms/ward/snapshots/old/rollback", #"{"keepAs": "undo"}"#)
+        try await storage.end(back.document(TaskBegunDocument.self).task.id)
+        try await storage.end(bait.task)
+        try await storage.end(scene.send("DELETE", "/v1/volumes/bait").document(DoneDocument.self).task)
+
+        let undone = try await scene.send("POST", "/v1/vms/ward/snapshots/undo/rollback", "{}")
+        try await storage.end(undone.document(TaskBegunDocument.self).task.id)
+
+        let machine = try #require(await scene.gateway.state.machines[VirtualMachineID(1)])
+        #expect(try undone.warningCodes() == [Message.snapshotLacksFile.code], "\(undone.text)")
+        #expect(!machine.requirements.diskPaths.contains(bait.path))
+    }
+
     @Test("a snapshot without clones is a full copy, and its rollback lacks a deleted disk")
     func snapshot() async throws {
         let storage = try await poolWithWard()

@@ -49,10 +49,12 @@ package struct PastMachine: Sendable {
     /// The warnings for a rollback or a clone.
     package var warnings: [Message] { missingPaths.map { Message.snapshotLacksFile(path: $0) } }
 
-    /// The read-only disks that were in a repository and are gone, normalized. They must not prevent a rollback.
+    /// The disks without a copy that were in a repository and are gone, normalized. Their paths may lead to anybody's data now.
+    ///
+    /// They can be writable, because a rollback keeps only the path of a shared or unfinished disk.
     private var missingPaths: [String] {
         let kept = Set((present.requirements.diskPaths + snapshot.disks.map(\.path)).map(StoragePath.normalized))
-        return snapshot.requirements.disks.filter { !$0.access.isWritten }.map { StoragePath.normalized($0.path) }.filter { path in
+        return snapshot.requirements.disks.map { StoragePath.normalized($0.path) }.filter { path in
             !kept.contains(path) && !hasDisk(at: path) && state.repositories.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
         }
     }
