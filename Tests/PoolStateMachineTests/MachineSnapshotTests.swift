@@ -93,6 +93,27 @@ struct MachineSnapshotTests {
         #expect(scene.state.waitForCopies(on: server) == nil)
     }
 
+    @Test("the rollback of an administrator gives no path in a repository that has no volume")
+    func needsVolumes() throws {
+        var scene = try Scene()
+        let target = try scene.take("first")
+        var requirements = target.requirements
+        requirements.disks = ["new1", "new2", "gone"].map { MachineDisk("/repo/disks/\($0).img") }
+        let change = ConfigurationChange(
+            basis: PoolState.digest(ofConfigurationOf: try scene.machine), configuration: "rolled back", requirements: requirements,
+            keepsDomain: false, hostSettings: [])
+        let present = SnapshotDefinition(name: try #require(SnapshotName("before")))
+        let names = ["new1", "new2"].compactMap(VolumeName.init)
+        let rollback = RollbackDefinition(target: target.id, present: present, volumes: names, change: change)
+
+        let outcome = scene.ask(.snapshot(.rollBack(rollback)), by: PoolScene.root)
+        let task = try scene.pool.scene.task(outcome)
+        scene.finishJobs()
+
+        #expect(try scene.pool.task(task).state == .failed)
+        #expect(try scene.machine.requirements.disks == target.requirements.disks)
+    }
+
     @Test("a snapshot with memory suspends no guest that could not be resumed")
     func needsResume() throws {
         var scene = try Scene()

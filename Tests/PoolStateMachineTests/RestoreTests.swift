@@ -134,6 +134,25 @@ struct RestoreTests {
         #expect(try scene.pool.task(task).state == .failed && scene.paths == ["/repo/disks/old.img"] && scene.volumes == ["old"])
     }
 
+    @Test("the restore of an administrator gives no path whose volume was deleted meanwhile", arguments: [true, false])
+    func needsReviewedVolumes(isTaken: Bool) throws {
+        var scene = try Scene()
+        let leo = scene.leo
+        let sara = scene.sara
+        try scene.pool.makeVolume("bait", by: sara)
+        let command = try scene.replace(alsoOpening: "/repo/disks/bait.img")
+        let outcome = scene.pool.scene.apply(command)
+        let task = try scene.pool.scene.task(outcome)
+
+        let deletion = try scene.begin(.volume(try StorageScene.reference("bait"), .delete))
+        scene.pool.scene.report(deletion, .done(StorageFindings()))
+        if isTaken { try scene.pool.makeVolume("bait", by: leo) }
+        scene.finishStorage()
+
+        #expect(try scene.pool.task(task).state == .failed)
+        #expect(scene.paths == ["/repo/disks/old.img"])
+    }
+
     @Test("a restore needs the rights, the quota and the checks of the change that it makes")
     func checksFirst() throws {
         var scene = try Scene(quota: 2_500)

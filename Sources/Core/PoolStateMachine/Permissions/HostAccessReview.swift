@@ -121,6 +121,22 @@ struct HostAccessReview {
         return disks.compactMap { state.volumes.at($0.path) }.filter { !$0.isApproved && $0.group != nil }
     }
 
+    /// Whether a disk in a repository has lost the volume that it had at the beginning of a job. That holds for an administrator's job too:
+    /// a user can delete the volume, and has chosen its path.
+    ///
+    /// - Parameter made: the volumes of the job. Those with higher numbers came later.
+    func hasLostVolume(among disks: [MachineDisk], since made: [VolumeID]) -> Bool {
+        let last = made.max() ?? VolumeID(0)
+        return disks.contains { disk in
+            guard let volume = state.volumes.at(disk.path) else { return isInRepository(disk.path) }
+            return volume.id > last
+        }
+    }
+
+    private func isInRepository(_ path: String) -> Bool {
+        state.repositories.values.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
+    }
+
     /// Whether a user may name this disk.
     private func mayName(_ disk: MachineDisk) -> Bool {
         if let volume = state.volumes.at(disk.path) { return mayUse(volume, isWritten: disk.access.isWritten) }
@@ -137,8 +153,7 @@ struct HostAccessReview {
 
     /// Whether the path has a name with a dot at its beginning within a repository. Drafts and deleted volumes of all users are there.
     private func isHiddenInRepository(_ path: String) -> Bool {
-        state.repositories.values.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
-            && path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.first == UInt8(ascii: ".") }
+        isInRepository(path) && path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.first == UInt8(ascii: ".") }
     }
 
     /// Refuses disks of virtual machines that the requester does not see. They may be in the same released folder.

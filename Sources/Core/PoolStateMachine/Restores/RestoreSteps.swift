@@ -76,6 +76,10 @@ enum RestoreSteps {
     private static func configure(_ machine: VirtualMachine, _ change: ConfigurationChange, for job: RestoreJob, _ state: inout PoolState)
         throws(Refused)
     {
+        let added = change.requirements.disks.added(to: machine.requirements.disks)
+        guard !HostAccessReview(state).hasLostVolume(among: added, since: job.volumes) else {
+            throw Refused(.changedMeanwhile, .disksChangedMeanwhile(vm: machine.name))
+        }
         if machine.isLocked { _ = try state.machines.changeLock(machine.id, false, &state.context) }
         var refusal: Refused?
         do {

@@ -39,8 +39,10 @@ struct RollbackSwap {
     /// Whether the machine would get a path that the requester could name only while a volume had it. No machine kept that volume from
     /// being deleted or moved during the rollback.
     private func hasLostVolume(in state: PoolState) -> Bool {
+        let added = rollback.requirements.disks.added(to: machine.requirements.disks)
+        if HostAccessReview(state).hasLostVolume(among: added, since: rollback.disks.map(\.volume)) { return true }
         if let requester = state.tasks[snapshot.id.task]?.principal, state.mayReachHosts(requester) { return false }
-        return rollback.requirements.disks.added(to: machine.requirements.disks).contains { disk in
+        return added.contains { disk in
             state.volumes.at(disk.path) == nil && !HostAccessReview(state).isOpenToUsers(disk.path)
         }
     }
