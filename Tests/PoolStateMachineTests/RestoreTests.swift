@@ -1,6 +1,7 @@
 import PoolModel
-import PoolStateMachine
 import Testing
+
+@testable import PoolStateMachine
 
 @Suite("Restores from backups")
 struct RestoreTests {
@@ -151,6 +152,22 @@ struct RestoreTests {
 
         #expect(try scene.pool.task(task).state == .failed)
         #expect(scene.paths == ["/repo/disks/old.img"])
+    }
+
+    @Test("the restore of a user deletes no disk that another group has got")
+    func keepsForeignDisk() throws {
+        var scene = try Scene()
+        var old = try scene.pool.volume("old")
+        old.owner = nil
+        old.group = try scene.pool.scene.createGroup("archive")
+        let index = scene.state.appliedIndex
+        scene.pool.scene.state.storage.store(old, at: index)
+
+        let task = try scene.begin(try scene.replace())
+        scene.finishStorage()
+
+        #expect(try scene.pool.task(task).state == .done)
+        #expect(scene.volumes == ["new1", "new2", "old"])
     }
 
     @Test("a restore needs the rights, the quota and the checks of the change that it makes")

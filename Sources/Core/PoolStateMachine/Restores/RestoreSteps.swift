@@ -49,7 +49,10 @@ enum RestoreSteps {
                 try configure(machine, change, for: job, &state)
                 GenerationIDs.renew(machine.id, &state)
                 let unused = former.filter { state.storage.user(of: $0, in: state.machines) == nil }
-                let binned = keepsDisks ? [] : delete(unused, for: job, &state)
+                // A manager may have attached a disk that the machine has made, and that belongs to another group now.
+                let usable = state.usableMachines(of: job.requester)
+                let own = unused.filter { usable.sees($0.owners) }
+                let binned = keepsDisks ? [] : delete(own, for: job, &state)
                 let interfaces = state.machines[machine.id]?.requirements.interfaces ?? []
                 let message = Message.sequence([
                     .machineWasRestored(vm: machine.name, binned: binned, kept: unused.map(\.name).filter { !binned.contains($0) }),
