@@ -81,6 +81,23 @@ import Testing
         #expect(scene.state.repositories[id] == nil)
     }
 
+    @Test(
+        "a released folder opens neither a share of SMB nor a backup target", arguments: ["/OVS/share/ISO/Secret.iso", "/OVS/vault/config"])
+    func closedFolders(path: String) throws {
+        let groups = try TwoGroups()
+        var scene = groups.scene
+        _ = try scene.connect("smb://a/b", at: "/OVS/share")
+        let name = try #require(BackupName("vault"))
+        let access = BackupAccess(address: "/OVS/vault", key: "a long key")
+        let target = BackupTargetDefinition(name: name, access: access, identity: String(repeating: "b", count: 64))
+        scene.apply(.backup(.putTarget(target, isNew: true)))
+        let thief = try StorageScene.machine("thief", disks: [MachineDisk(path, .read)])
+
+        let outcome = scene.apply(.createMachine(thief), by: groups.leo)
+
+        expectRefused(outcome, .administratorNeeded)
+    }
+
     @Test("a source is used once, hides no repository, and shows no secret")
     func sources() throws {
         var scene = try PoolScene.protected()

@@ -144,7 +144,13 @@ struct HostAccessReview {
     }
 
     /// Whether each user may name this path, if no volume has it.
-    func isOpenToUsers(_ path: String) -> Bool { isReleased(path) && !isHiddenInRepository(path) }
+    func isOpenToUsers(_ path: String) -> Bool { isReleased(path) && !isHiddenInRepository(path) && !isInClosedFolder(path) }
+
+    /// A backup target has the data of all groups. On SMB, a name in another case and a short name lead to the volume of any group.
+    private func isInClosedFolder(_ path: String) -> Bool {
+        let closed = state.storageUsers.filter { $0.repository == nil || $0.source?.kind == .smb }
+        return closed.contains { StoragePath.isBelow(path, $0.location) }
+    }
 
     /// Whether the requester may open a volume: it belongs to the account or to one of its groups, or it is approved and only read.
     func mayUse(_ volume: Volume, isWritten: Bool) -> Bool {
