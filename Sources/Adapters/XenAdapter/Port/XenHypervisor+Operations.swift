@@ -198,7 +198,10 @@ extension XenHypervisor {
     private func mayExist(_ uuid: UniqueIdentifier, _ context: XenContext) -> Bool {
         var isFound = false
         do throws(XenFailure) {
-            try forEachDomain(context) { info in isFound = isFound || (!info.dying && Self.uuid(of: info) == uuid) }
+            try forEachDomain(context) { info in
+                // A user can give a machine the UUID of Domain-0, which has only zeros. Its claim would never end.
+                if info.domid != 0, !info.dying, Self.uuid(of: info) == uuid { isFound = true }
+            }
         } catch { return true }
         return isFound
     }
