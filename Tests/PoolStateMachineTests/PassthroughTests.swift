@@ -61,6 +61,20 @@ struct PassthroughTests {
         for text in ["", "1-02", "1-+2", "1-2.", "1-2/..", "03:20.0", "03:00.8", "1-2:1.0"] { #expect(DeviceAddress(text) == nil) }
     }
 
+    @Test("an imagined machine gets only the devices of its reader's groups", arguments: [true, false])
+    func explainsOwnDevices(isMember: Bool) throws {
+        var scene = try PoolScene.withCard(on: [PoolScene.two])
+        let lab = try scene.createGroup("lab")
+        var change = PoolDeviceChange()
+        change.groups.added = [.numbered(lab)]
+        scene.apply(.device(name: "card", .change(change)))
+        let view = PoolView(scene.state, seenBy: .some(account: AccountID(0), groups: isMember ? [lab] : []))
+
+        let group = view.group(askingForDevices: ["card"])
+
+        #expect(scene.state.devices["card"]?.admits(group) == isMember)
+    }
+
     @Test("each server gives its device to one machine, until that domain is gone")
     func givesOnce() throws {
         var scene = try PoolScene.withCard(on: [PoolScene.two])

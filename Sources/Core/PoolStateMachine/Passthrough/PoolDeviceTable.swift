@@ -78,6 +78,15 @@ extension PoolView {
         }
     }
 
+    /// The group for a machine that the reader only imagines. Without one, its placement would describe the devices of all groups.
+    package func group(askingForDevices names: [String]) -> GroupID? {
+        guard !isComplete, !names.isEmpty else { return nil }
+        let wanted = Set(names)
+        let granted = groups.keys.filter { id in wanted.allSatisfy { name in state.devices[name]?.admits(id) == true } }
+        // No group has the number 0.
+        return granted.min() ?? GroupID(0)
+    }
+
     package func isUsed(device name: String, on server: ServerID) -> Bool { state.holder(ofDevice: name, on: server) != nil }
 
     /// The machine that uses a device. Nil if there is none, or if the reader does not see it.

@@ -57,6 +57,8 @@ struct ExplanationHandlers: Handlers {
             let known = state.machine(named: read.name)
             let preferred = try state.servers(named: wanted.preferredServers ?? [])
             var machine = VirtualMachine(id: known?.id ?? VirtualMachineID(0), definition, preferredServers: Set(preferred).sorted())
+            let devices = read.requirements.devices
+            if devices != known?.requirements.devices { machine.group = state.group(askingForDevices: devices) }
             machine.tags = known?.tags ?? [:]
             machine.lastServer = known?.placement?.server ?? known?.lastServer
             for tag in tags { machine.tags[tag.key] = tag.value ?? "" }
