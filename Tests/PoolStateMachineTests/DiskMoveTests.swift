@@ -335,6 +335,24 @@ struct DiskMoveTests {
         #expect(later.requirements.diskPaths == [path] && later.configuration.contains(path) && later.disks == snapshot.disks)
     }
 
+    @Test("a repository stays while a snapshot has only the path of a writable disk there")
+    func keepsRepositoryOfPath() throws {
+        var pool = try Pool(isRunning: false)
+        let taken = try pool.takeSnapshot()
+        var requirements = taken.requirements
+        requirements.disks.append(MachineDisk("/other/disks/gone.img", .write))
+        var snapshot = MachineSnapshot(
+            id: taken.id, machine: taken.machine, name: taken.name, configuration: taken.configuration, requirements: requirements,
+            createdAt: taken.createdAt)
+        snapshot.disks = taken.disks
+        pool.scene.state.storage.store(snapshot)
+        let name = try #require(RepositoryName("other"))
+
+        let outcome = pool.scene.apply(.repository(.named(name), .remove))
+
+        #expect(Self.code(outcome) == Message.repositoryUsedBySnapshot.code)
+    }
+
     @Test("a rollback to a local disk notes the end of the protection")
     func rollsBackToLocalDisk() throws {
         var pool = try Pool(isRunning: false)

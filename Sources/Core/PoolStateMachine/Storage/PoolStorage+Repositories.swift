@@ -167,14 +167,15 @@ extension PoolStorage {
         context.note(.repository, repository.name.text, .repositoryRemoved, .repositoryWasRemoved(repository: repository.name))
     }
 
-    /// The oldest snapshot with a read-only disk in a repository. A rollback leaves out such a disk if it was deleted. Without the
+    /// The oldest snapshot with an uncopied disk in a repository. A rollback leaves out such a disk if it was deleted. Without the
     /// repository, it would take the path for the choice of an administrator.
     private func snapshot(reading repository: Repository, _ pool: StorageSurroundings) -> MachineSnapshot? {
         let folder = repository.place.path(of: "")
         // Local repositories can have the same path.
         guard repositories.values.count(where: { $0.place.path(of: "") == folder }) == 1 else { return nil }
         let reading = snapshots.all.values.filter { snapshot in
-            snapshot.requirements.disks.contains { !$0.access.isWritten && StoragePath.isBelow(StoragePath.normalized($0.path), folder) }
+            let uncopied = Set(snapshot.requirements.diskPaths.map(StoragePath.normalized)).subtracting(snapshot.disks.map(\.path))
+            return uncopied.contains { StoragePath.isBelow($0, folder) }
         }
         return reading.min { $0.id < $1.id }
     }
