@@ -25,6 +25,9 @@ extension PoolView {
             space(of: repository).map { (repository: repository, space: $0, isShared: servers(seeing: repository).count > 1) }
         }.sorted { left, right in
             guard left.isShared == right.isShared else { return left.isShared }
+            // Servers that join later get the storage that the pool attaches.
+            let isAttached = left.repository.source != nil
+            guard left.isShared || isAttached == (right.repository.source != nil) else { return isAttached }
             guard left.space.available == right.space.available else { return left.space.available > right.space.available }
             return left.repository.name < right.repository.name
         }

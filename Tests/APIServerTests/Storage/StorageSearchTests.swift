@@ -76,6 +76,20 @@ struct StorageSearchTests {
         return storage
     }
 
+    @Test("a filer that only one server sees comes before a local folder with more space")
+    func prefersFiler() async throws {
+        let storage = try await add(#"{"address": "nfs://a/vms"}"#, at: "/srv/ovm/far", FakeVolumes())
+        let size = Mebibytes(10_000)
+        let local = RepositorySighting(identity: StorageScene.local, capacity: size, free: size, canClone: true)
+        let far = RepositorySighting(identity: UniqueIdentifier(high: 7, low: 3), capacity: size, free: Mebibytes(3_000), canClone: true)
+        let facts = Scene.facts(memory: 4_096, repositories: [local, far])
+        await storage.scene.gateway.apply(.serverFacts(server: ServerID(1), session: SessionNumber(1), facts), .server(ServerID(1)))
+
+        let disk = try await storage.make(#"{"name": "data", "sizeMiB": 8}"#)
+
+        #expect(disk.repository == "far")
+    }
+
     @Test("a new key must lead to the same repository, and no answer has it or an assumed space")
     func changesKey() async throws {
         let volumes = FakeVolumes()
