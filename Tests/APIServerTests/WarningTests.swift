@@ -115,6 +115,15 @@ struct WarningTests {
         #expect(try detached.warnings().first?.remedy?.whole.contains("`ovm vm disk attach ward records,raw,xvda,w`") == true)
     }
 
+    @Test("first firewall rules that allow SSH get no advice to open it")
+    func limitedSSH() async throws {
+        let scene = try await poolWithWard().scene
+
+        let first = try await scene.send("PATCH", "/v1/vms/ward/firewall", #"{"add": ["tcp:443", "tcp:22:10.0.0.0/8"]}"#)
+
+        #expect(try first.status == 200 && first.warningCodes().isEmpty, "\(first.text)")
+    }
+
     @Test("the first firewall rule, and a new address and a new drive of a running guest")
     func runningGuest() async throws {
         let scene = try await poolWithWard().scene

@@ -37,6 +37,8 @@ struct MachineWarnings {
             }
             return found
         case .guest(.changeFirewall(let rules)):
+            // The advice would open SSH to all senders, although a rule may allow only some.
+            guard !rules.applied(to: []).contains(where: { $0.transport == .tcp && $0.ports.contains(22) }) else { return [] }
             let isOpen = machine.requirements.interfaces.contains { state.network(of: $0)?.firewall.isEmpty != false }
             return isOpen && machine.firewall.isEmpty && !rules.applied(to: []).isEmpty ? [.firstRuleClosesPorts(vm: machine.name)] : []
         default: return []
