@@ -147,6 +147,18 @@ struct ConsoleCommandTests {
         #expect(events.contains("vm-console-opened") && events.contains("a test"))
     }
 
+    @Test("the terminal hides typed text as soon as it asks for a password")
+    func hidesPassword() throws {
+        let session = try session(atTerminal: true, "login", "--name", "nobody")
+
+        try session.sees("Password: ")
+        #expect(!session.isTerminalRestored)
+        session.type("\u{3}")
+
+        #expect(try session.status() != 0)
+        #expect(session.isTerminalRestored)
+    }
+
     @Test("a signal also closes the console and restores the terminal", arguments: [SIGTERM, SIGHUP, SIGINT, SIGQUIT])
     func signals(signal: Int32) throws {
         let machine = try elsewhere().machine

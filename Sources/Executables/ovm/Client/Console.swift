@@ -68,8 +68,9 @@ struct Console: Sendable {
         let interrupt: UInt8 = 3
         hidden.c_lflag &= ~tcflag_t(ECHO | ISIG)
         withUnsafeMutableBytes(of: &hidden.c_cc) { $0[Int(VEOL)] = interrupt }
-        note(question)
+        // This discards typed text, so it must come before the question.
         guard tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) == 0 else { return nil }
+        note(question)
         // A terminal passes on a line of at most this length.
         var line = [UInt8](repeating: 0, count: 4_096)
         let count = read(STDIN_FILENO, &line, line.count)
