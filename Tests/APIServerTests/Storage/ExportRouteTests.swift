@@ -15,7 +15,8 @@ private struct OtherServer: MemberReading {
     func post(_ body: [UInt8], to path: String, of server: MemberDocument) -> [UInt8]? { nil }
 
     func read(_ path: String, from server: MemberDocument) async -> [UInt8]? {
-        guard server.name == "beta", let found = path.firstMatch(of: #/content\?from=([0-9]+)&piece=true/#), let offset = Int(found.1)
+        guard server.name == "beta", let found = path.firstMatch(of: #/content\?from=([0-9]+)&piece=[0-9a-f-]{36}/#),
+            let offset = Int(found.1)
         else {
             return nil
         }
@@ -87,6 +88,18 @@ struct ExportRouteTests {
         #expect(results == [true, true, true, true, true])
     }
 
+    @Test("a server gets no piece of another volume with the same name")
+    func checksIdentityOfPiece() async throws {
+        let path = try await export()
+        let volume = try #require(await scene.gateway.state.volumes.values.first { path == "/v1/volumes/\($0.name)/content" })
+        let beta = ShownCredential.certificate(.server(pool: Scene.pool, id: ServerID(2)), key: Scene.digest("beta"))
+
+        let same = try await scene.send("GET", path + "?piece=\(volume.label.identity)", credential: beta)
+        let other = try await scene.send("GET", path + "?piece=\(Scene.pool)", credential: beta)
+
+        #expect([same.status, other.status] == [200, 409])
+    }
+
     @Test("viewers, other users, disks and unfinished files are refused")
     func refusesDownloads() async throws {
         await scene.gateway.apply(
@@ -96,7 +109,7 @@ struct ExportRouteTests {
 
         #expect(try await scene.send("GET", path, as: "vera").status == 403)
         #expect(try await scene.send("GET", path, as: "otto").status == 404)
-        #expect(try await scene.send("GET", path + "?piece=true", as: "ulla").status == 403)
+        #expect(try await scene.send("GET", path + "?piece=\(Scene.pool)", as: "ulla").status == 403)
         #expect(try await scene.send("GET", path + "?from=-1", as: "ulla").status == 400)
         #expect(try await scene.send("GET", unfinished, as: "ulla").status == 409)
         #expect(try await scene.send("GET", "/v1/volumes/web-disk1/content", as: "ulla").status == 409)

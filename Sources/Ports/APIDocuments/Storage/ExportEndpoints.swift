@@ -29,7 +29,7 @@ package enum ExportAPI {
             kind: .other,
             query: [
                 APIParameter("from", .natural, "the number of bytes to skip; default: 0"),
-                APIParameter("piece", .flag, "only for servers of the pool: at most \(pieceBytes) bytes, from this server's own storage"),
+                APIParameter("piece", .uuid, "only for servers of the pool: the identity of the volume, to get up to \(pieceBytes) bytes"),
             ], media: "application/octet-stream", problems: [.forbidden, .notFound, .conflict, .storageUnavailable])
     }
 }

@@ -26,7 +26,7 @@ struct ExportDownload: Sendable {
 
     func answer() async throws(APIRefusal) -> APIReply {
         let caller = try await api.callers.caller(of: request)
-        guard request.query["piece"] ?? "false" == "false" else { return try await pieceForServer(caller) }
+        guard request.query["piece"] == nil else { return try await pieceForServer(caller) }
         let source = try await api.reads.look(request, .linearizable, find).document
         let asked = requestedRange(of: source)
         let range = if let asked { asked } else { try offset(in: source)..<source.length }
@@ -135,11 +135,14 @@ struct ExportDownload: Sendable {
 
     /// The other server has checked and recorded its own client.
     private func pieceForServer(_ caller: Caller) async throws(APIRefusal) -> APIReply {
-        guard request.query["piece"] == "true" else { throw .badField("piece", request.query["piece"] ?? "", expected: "true or false") }
         guard case .server = caller else {
             throw APIRefusal(.forbidden, cause: "Only the servers of the pool may ask for a piece.", remedy: "Omit `piece`.")
         }
         let source = try await api.reads.look(request, .stale, find).document
+        // This server's state can be older or newer, so the name may belong to the file of another group here.
+        guard request.query["piece"] == source.place.label.identity.description else {
+            throw Self.notExported(source.place.label.name.text)
+        }
         let bytes = try await read(try offset(in: source)..<source.length, source)
         return APIReply(status: 200, headers: [APIReply.Header("Content-Type", "application/octet-stream")], content: .bytes(bytes))
     }
@@ -155,7 +158,8 @@ struct ExportDownload: Sendable {
     /// The beginning of a range. It is empty only if the range is.
     private func piece(of range: Range<Int64>, _ source: Source) async throws(APIRefusal) -> [UInt8] {
         if source.isHere || range.isEmpty { return try await read(range, source) }
-        let path = ExportAPI.downloadVolume.path(source.place.label.name.text, query: ["from": "\(range.lowerBound)", "piece": "true"])
+        let label = source.place.label
+        let path = ExportAPI.downloadVolume.path(label.name.text, query: ["from": "\(range.lowerBound)", "piece": "\(label.identity)"])
         for attempt in 0..<Self.tries where !source.others.isEmpty {
             if attempt > 0 { do { try await Task.sleep(for: .seconds(1)) } catch { break } }
             if let bytes = await api.monitoring.members?.read(path, from: source.others[attempt % source.others.count]), !bytes.isEmpty {
