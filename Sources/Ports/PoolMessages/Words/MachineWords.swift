@@ -176,7 +176,7 @@ enum MachineWords {
         .machineTaskCancelled: "Task {task} of virtual machine {vm} was cancelled.",
         .machineWasChanged: "Virtual machine {vm} was changed. {changes:sentences}",
         .machineWasCreated: "Virtual machine {vm} was created.",
-        .machineWasDeleted: "Virtual machine {vm} was deleted. {volumes?The pool deletes {volumes:and}|Its disks were kept}.",
+        .machineWasDeleted: "Virtual machine {vm} was deleted. {volumes?The pool deletes {volumes:and}|This step deletes no disk}.",
         .machineWasLocked: "Virtual machine {vm} was locked. The machine cannot be stopped, changed or deleted until it is unlocked.",
         .machineWasNotRunning: "The virtual machine was not running.",
         .machineWasUnlocked: "Virtual machine {vm} was unlocked.",
