@@ -173,6 +173,26 @@ struct WarningTests {
         #expect(!machine.requirements.diskPaths.contains(bait.path))
     }
 
+    @Test("a rollback leaves out a disk that another group has got since")
+    func assignedDisk() async throws {
+        let storage = try await poolWithWard()
+        let scene = storage.scene
+        let tools = try await storage.make(#"{"name": "tools", "sizeMiB": 8, "repository": "local"}"#)
+        _ = try await scene.send("POST", "/v1/vms/ward/disks", #"{"disk": "\#(tools.path),raw,xvdf,r"}"#)
+        let taken = try await scene.send("POST", "/v1/vms/ward/snapshots", #"{"name": "old"}"#)
+        try await storage.end(taken.document(TaskBegunDocument.self).task.id)
+        _ = try await scene.send("DELETE", "/v1/vms/ward/disks/xvdf")
+        _ = try await scene.send("POST", "/v1/groups", #"{"name": "shop"}"#)
+        _ = try await scene.send("PATCH", "/v1/volumes/tools", #"{"group": "shop"}"#)
+
+        let back = try await scene.send("POST", "/v1/vms/ward/snapshots/old/rollback", "{}")
+        try await storage.end(back.document(TaskBegunDocument.self).task.id)
+
+        let machine = try #require(await scene.gateway.state.machines[VirtualMachineID(1)])
+        #expect(try back.warningCodes() == [Message.snapshotLacksFile.code], "\(back.text)")
+        #expect(!machine.requirements.diskPaths.contains(tools.path))
+    }
+
     @Test("a snapshot without clones is a full copy, and its rollback lacks a deleted disk")
     func snapshot() async throws {
         let storage = try await poolWithWard()

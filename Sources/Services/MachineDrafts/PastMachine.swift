@@ -59,11 +59,12 @@ package struct PastMachine: Sendable {
         }
     }
 
-    /// Another group may have made a new volume with the name of a deleted one. That is not the disk of the snapshot.
+    /// Another group may have got the disk since, or may have made a new volume with its name.
     private func hasDisk(at path: String) -> Bool {
         guard let volume = state.volume(atPathOnServers: path), volume.kind != .snapshot else { return false }
         let isOwn = Tenant(owner: volume.owner, group: volume.group) == Tenant(owner: present.owner, group: present.group)
-        return isOwn || volume.isApproved || volume.createdAt <= snapshot.createdAt
+        let isOfPool = volume.owner == nil && volume.group == nil
+        return isOwn || volume.isApproved || (isOfPool && volume.createdAt <= snapshot.createdAt)
     }
 
     /// The settings of that moment, with the snapshot's own volumes as disks.
@@ -79,7 +80,7 @@ package struct PastMachine: Sendable {
                 .conflict,
                 cause: snapshot.memory == nil
                     ? "Snapshot \"\(snapshot.name)\" has no memory."
-                    : "The memory in snapshot \"\(snapshot.name)\" needs \(APIRefusal.shown(missingPaths[0])), which was deleted.",
+                    : "The memory in snapshot \"\(snapshot.name)\" needs \(APIRefusal.shown(missingPaths[0])), which was deleted or given away.",
                 remedy: RemedyDocument(
                     text: "Roll back without the memory.",
                     commandLine: "Roll back without the memory: `ovm snapshot rollback \(present.name) \(snapshot.name) --no-memory`."))

@@ -22,7 +22,7 @@ const lifetimeOf = (form) => Number(form.get("lifetime")) || undefined;
 
 /** @param {{ snapshot: API.Snapshot }} props */
 const Missing = ({ snapshot }) =>
-  snapshot.missingPaths.length > 0 && html`<p>These files were deleted since, and are left out: ${snapshot.missingPaths.join(", ")}</p>`;
+  snapshot.missingPaths.length > 0 && html`<p>These deleted or foreign files are left out: ${snapshot.missingPaths.join(", ")}</p>`;
 
 /** @param {{ machine: API.Machine, view: PoolView, onTask: (task: number) => void, onClose: () => void }} props */
 function TakeDialog({ machine, view, onTask, onClose }) {

@@ -30,7 +30,7 @@ package struct SnapshotDocument: PageElement {
             Field("expiresAt", "The time after which the pool deletes the snapshot; absent if it stays."),
             Field("disks", "The disks that the machine could write to."),
             Field("memoryMiB", "The size of the saved memory; absent if the snapshot has none."),
-            Field("missingPaths", "The ISO files and uncopied disks that were deleted since. A rollback or a clone leaves them out."),
+            Field("missingPaths", "The ISO files and uncopied disks that are gone or have another owner. Rollbacks and clones omit them."),
             Field("configuration", "The vm.cfg text of that moment. Only in the answer about a single snapshot."),
         ])
 

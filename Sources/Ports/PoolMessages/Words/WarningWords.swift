@@ -79,7 +79,7 @@ enum WarningWords {
         .snapshotIsFullCopy: """
         Repository "{repository}" cannot clone, so the snapshot is a full copy of up to {size}.
         """,
-        .snapshotLacksFile: "{path} was deleted after the snapshot, so the machine cannot get it.",
+        .snapshotLacksFile: "{path} was deleted after the snapshot, or has another owner. So the machine cannot get it.",
         .storageMayBeReplica: """
         If the new address leads to a replica, the disks may have gone back in time. => In that case, give each domain controller a new \
         generation ID before it runs again[: `ovm vm set NAME --new-generation-id`].

@@ -29,7 +29,7 @@ package enum SnapshotText {
         list.add("consistency", snapshot.consistency)
         list.add("memory", snapshot.memoryMiB.map { QuantityText.memory(mebibytes: $0) })
         list.add("disks", snapshot.disks.map { "\($0.name), \(QuantityText.memory(mebibytes: $0.sizeMiB)) in \($0.repository)" })
-        if !snapshot.missingPaths.isEmpty { list.add("deleted since", snapshot.missingPaths) }
+        if !snapshot.missingPaths.isEmpty { list.add("left out", snapshot.missingPaths) }
         return list
     }
 
