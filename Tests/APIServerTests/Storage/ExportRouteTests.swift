@@ -92,7 +92,7 @@ struct ExportRouteTests {
     func checksIdentityOfPiece() async throws {
         let path = try await export()
         let volume = try #require(await scene.gateway.state.volumes.values.first { path == "/v1/volumes/\($0.name)/content" })
-        let beta = ShownCredential.certificate(.server(pool: Scene.pool, id: ServerID(2)), key: Scene.digest("beta"))
+        let beta = ShownCredential.certificate(.server(pool: Scene.pool, id: 2), key: Scene.digest("key of beta"))
 
         let same = try await scene.send("GET", path + "?piece=\(volume.label.identity)", credential: beta)
         let other = try await scene.send("GET", path + "?piece=\(Scene.pool)", credential: beta)
