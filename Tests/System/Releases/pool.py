@@ -39,11 +39,19 @@ class Pool:
             finally:
                 process.terminate()
 
+    def last_boot(self):
+        journal = self.data / "journal.jsonl"
+        whole_lines = journal.read_text().split("\n")[:-1] if journal.exists() else []
+        return json.loads(whole_lines[-1])["boot"] if whole_lines else None
+
     @contextlib.contextmanager
     def running(self):
+        former = self.last_boot()
         with self.process("simulated-host"):
             wait("the simulated host", (self.data / "simulated.sock").exists)
-            boot = json.loads((self.data / "journal.jsonl").read_text().splitlines()[-1])["boot"]
+            # The socket appears before the journal has the new boot.
+            wait("the boot", lambda: self.last_boot() != former)
+            boot = self.last_boot()
             with self.process("agent", "run"):
                 wait("the session", lambda: self.ask("servers/alpha").get("session", {}).get("boot") == boot, 60)
                 wait("the server", lambda: self.ask("servers/alpha")["status"] == "active")
