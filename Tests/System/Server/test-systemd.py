@@ -126,12 +126,14 @@ def test(server, witness, packages):
         server.shell("cat /dev/zero >/full/disks/junk.img || systemctl restart ovm-agent")
         expect(server.ovm("storage show full")["status"], "ready")
 
-    # The alert about the full repository opens meanwhile.
+    # The master sends the mail. After the next step has begun, that can be the witness.
+    with step(server.name, "Debian's sendmail delivers the alert about the full repository"):
+        until("the mail", lambda: server.shell("grep -i '^Subject: .*repository.* full' /var/mail/mail"), pause=0.5)
+
     with step(server.name, "a witness joins, comes back after a kill and an upgrade, and is removed"):
         test_witness(server, witness, packages)
 
-    with step(server.name, "Debian's sendmail delivers the alert about the full repository, and a lost repository is reported"):
-        until("the mail", lambda: server.shell("grep -i '^Subject: .*repository.* full' /var/mail/mail"), pause=0.5)
+    with step(server.name, "a lost repository is reported"):
         server.shell("ovm disk delete junk; umount /full")
         until("the report", lambda: "ovm storage show full" in server.shell("ovm pool status"), pause=0.5)
         expect(server.shell("ovm doctor -o name || echo status $?").split(), ["storage", "status", "1"])
