@@ -244,6 +244,24 @@ struct DiskMoveTests {
         expectRefused(try pool.move(to: "other"), .machineRunsUnmanaged)
     }
 
+    @Test("a move fails after an unmanaged domain that has ended again, and can be repeated")
+    func remembersUnmanagedDomain() throws {
+        var pool = try Pool(isRunning: false)
+        let domain = UnmanagedDomain(machine: pool.id, domain: 7)
+        let outcome = try pool.move(to: "other")
+        let task = try pool.scene.task(outcome)
+
+        pool.scene.see([domain], by: PoolScene.one)
+        pool.scene.see([], by: PoolScene.one)
+        pool.finishJobs()
+
+        try pool.expectAtRest("/near/disks/data.img")
+        #expect(pool.scene.state.tasks[task]?.state == .failed)
+        _ = try pool.move(to: "other")
+        pool.finishJobs()
+        try pool.expectAtRest("/other/disks/data.img")
+    }
+
     @Test("a moving disk cannot grow or move again, its machine cannot migrate, and its new repository stays")
     func excludesOthers() throws {
         var pool = try Pool(in: "main")

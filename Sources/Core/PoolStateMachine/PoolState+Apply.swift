@@ -46,6 +46,7 @@ extension PoolState {
             GenerationIDs.follow(entry.command, &self)
             BackupCommands.follow(entry.command, &self)
             RunReports.follow(&self)
+            DiskMover.followSightings(entry.command, &self)
             DiskMover.followMigrations(&self)
             NextStartKeeper.follow(&self)
             return .done(result)

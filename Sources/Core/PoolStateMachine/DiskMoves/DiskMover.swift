@@ -61,6 +61,7 @@ enum DiskMover {
         switch (job.subject, result) {
         case (.move(.copy(let move)), .done):
             guard !job.isCancelled else { return .cancelled }
+            if let cause = job.failure { return .failed(cause: cause) }
             guard let switched = DiskSwitch([move.volumes], of: move.guest, state) else { return .failed(cause: .machineChangedDuringMove) }
             switched.commit(as: move.guest == nil ? .ready : .moving(job.id), job.id, isCharged: true, &state)
             return result
@@ -70,6 +71,20 @@ enum DiskMover {
         // Neither volume may be deleted while the mirror exists. So the step is repeated.
         case (.move(.settle), .failed): return .cancelled
         default: return result
+        }
+    }
+
+    /// Lets a copy without a mirror fail if its machine has an unmanaged domain. That domain may be gone before the copy ends.
+    static func followSightings(_ command: PoolCommand, _ state: inout PoolState) {
+        guard case .unmanagedDomains(_, _, let domains) = command else { return }
+        for domain in domains {
+            guard let machine = state.machines[domain.machine] else { continue }
+            for volume in state.volumes(of: machine) {
+                guard case .moving(let task) = volume.state, var job = state.storageJobs[task] else { continue }
+                guard job.moveStep?.source == volume.id else { continue }
+                job.failure = Message.machineChangedDuringMove
+                state.storage.change { $0.jobs.store(job) }
+            }
         }
     }
 
