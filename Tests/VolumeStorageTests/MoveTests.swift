@@ -59,6 +59,24 @@ struct MoveTests {
         #expect([text, "0 100 linear \n", ""].allSatisfy { MirrorTable.Status($0, old: "7:1", new: "7:0") == nil })
     }
 
+    @Test("only written and discarded sectors count as a change of a block device")
+    func noticesWrites() throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("ovm-stat-\(UUID().uuidString)")
+        var fields = [String](repeating: "0", count: 17)
+        var noticed: [Int] = []
+
+        for index in 0..<17 {
+            try Data(fields.joined(separator: "   ").utf8).write(to: file)
+            let writes = DeviceWrites(to: "/dev/rbd0", counters: file.path)
+            fields[index] = "8"
+            try Data(fields.joined(separator: "   ").utf8).write(to: file)
+            do throws(StorageStop) { try writes.requireNone() } catch { noticed.append(index) }
+        }
+        try FileManager.default.removeItem(at: file)
+
+        #expect(noticed == [6, 13])
+    }
+
     /// Sends a disk with some data from one repository to another.
     private static func carry(_ change: (inout VolumeStorageSettings) -> Void = { _ in }) async throws -> (
         results: [DomainOperationResult], isEqual: Bool, wasCopiedFirst: Bool

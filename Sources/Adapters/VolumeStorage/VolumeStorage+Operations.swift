@@ -191,8 +191,10 @@ extension VolumeStorage {
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
                 // The pool may have expected a clone, or may not know the writer.
                 let resting = try RestingDisk(original)
+                let writes = DeviceWrites.watching(original, system: self.settings.system)
                 try DiskCopy(source: original, target: draft.file, pace: pace, watch: watch).run()
                 try resting.confirm()
+                try writes?.requireNone()
             }
             return nil
         }
