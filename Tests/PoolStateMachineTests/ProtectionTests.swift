@@ -124,6 +124,20 @@ struct ProtectionTests {
         #expect(scene.apply(.removeServer(leaving)) == .done(.none))
     }
 
+    @Test("a machine that must be protected keeps a second preferred server")
+    func keepsSecondServer() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runFreely(on: Self.beta)
+        scene.protect(machine, .on)
+        let single = MachineChange(preferredServers: [.numbered(Self.beta)])
+        let pair = MachineChange(preferredServers: [.numbered(Self.beta), .numbered(PoolScene.three)])
+
+        expectRefused(scene.apply(.changeMachine(machine, single)), .protectionUnavailable)
+        #expect(scene.apply(.changeMachine(machine, pair)) == .done(.none))
+        scene.protect(machine, .auto)
+        #expect(scene.apply(.changeMachine(machine, single)) == .done(.none))
+    }
+
     @Test("`on` is refused with the missing condition")
     func namesWhatIsMissing() throws {
         var small = try PoolScene.protected(servers: 2)

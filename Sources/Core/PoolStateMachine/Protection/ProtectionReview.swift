@@ -230,9 +230,13 @@ package struct ProtectionReview {
         if hasChanged, let reason = obstacleOfDevices(to: machine) {
             throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name, reason: reason))
         }
-        if let former, !machine.requirements.devices.isEmpty, machine.preferredServers != former.preferredServers,
+        if let former, machine.preferredServers != former.preferredServers,
             DeviceReach(of: machine, state).isWorse(than: DeviceReach(of: former, state))
         {
+            if machine.requirements.devices.isEmpty {
+                let lack = Message.spareServerMissing(vm: machine.name, preferred: true)
+                throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name, reason: lack))
+            }
             throw Refused(.protectionUnavailable, .preferredServersLackDevices(vm: machine.name, devices: machine.requirements.devices))
         }
         let repositories = volumes.compactMap { state.repository($0.repository) }.filter(isShared)
