@@ -511,6 +511,33 @@ struct DiskMoveTests {
         #expect(plan?.repository.name.text == expected)
     }
 
+    @Test("a rollback to a local disk is refused with `on`, and works with `auto`")
+    func refusesUnprotectedRollback() throws {
+        var pool = try Pool(isRunning: false)
+        let id = pool.id
+        let target = try pool.takeSnapshot()
+        _ = try pool.move(to: "other")
+        pool.finishJobs()
+        pool.scene.protect(id, .on)
+        var requirements = target.requirements
+        requirements.disks = [MachineDisk("/near/disks/new.img")]
+        let change = ConfigurationChange(
+            basis: PoolState.digest(ofConfigurationOf: try pool.machine), configuration: "rolled back", requirements: requirements,
+            keepsDomain: false, hostSettings: [])
+        let present = SnapshotDefinition(name: try #require(SnapshotName("before")))
+        let name = try #require(VolumeName("new"))
+        let rollback = RollbackDefinition(target: target.id, present: present, volumes: [name], change: change)
+
+        let refused = pool.scene.apply(.machine(.numbered(id), .snapshot(.rollBack(rollback))))
+        pool.scene.protect(id, .auto)
+        let accepted = pool.scene.apply(.machine(.numbered(id), .snapshot(.rollBack(rollback))))
+
+        let expected = PoolRefusal(.protectionUnavailable, Message.protectionRefused(vm: "web"))
+        expectRefused(refused, .protectionUnavailable)
+        #expect(refused == .refused(expected))
+        #expect(Self.code(accepted) == nil)
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

@@ -236,7 +236,13 @@ struct SnapshotReview {
         }
         let approval = try MachineReview(state).approve(changed, replacing: former, hostSettings: change.hostSettings, creating: new)
         let places = new.map { Self.copy(of: $0.volume, as: $0.volume.name, .disk) }
-        try state.protection.check(changed, replacing: machine, creating: places)
+        do throws(Refused) {
+            try state.protection.check(changed, replacing: machine, creating: places)
+        } catch {
+            guard error.refusal.type == .protectionUnavailable else { throw error }
+            // The reason would advise a change of the machine, but nobody can change a snapshot.
+            throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name))
+        }
         return approval.requirements
     }
 

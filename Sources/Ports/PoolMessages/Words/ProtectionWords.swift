@@ -74,7 +74,10 @@ enum ProtectionWords {
         server. A small computer without Xen is enough[: `ovm pool token create`]}.{@pool-set}
         """,
         .protectionOfPoolEnded: "The pool protects no virtual machine any more. {reason}",
-        .protectionRefused: "Virtual machine {vm} cannot be protected. {reason}",
+        .protectionRefused: """
+        Virtual machine {vm} cannot be protected{reason?. {reason}| with the disks and devices of that snapshot. => Let the machine run \
+        without protection[: `ovm vm set {vm} --protect auto`]. Then repeat the rollback.}
+        """,
         .protectionSet: "Its protection is now set to {wish}.",
         .renewalChanged: "Server {server} {renewal:renewal}.",
         .repositoryHoldsSlots: """
