@@ -199,11 +199,15 @@ extension XenHypervisor {
         var isFound = false
         do throws(XenFailure) {
             try forEachDomain(context) { info in
-                // A user can give a machine the UUID of Domain-0, which has only zeros. Its claim would never end.
-                if info.domid != 0, !info.dying, Self.uuid(of: info) == uuid { isFound = true }
+                if Self.keepsClaim(info, of: uuid) { isFound = true }
             }
         } catch { return true }
         return isFound
+    }
+
+    /// A user can give a machine the UUID of Domain-0, which has only zeros. If Domain-0 counted, that claim would never end.
+    static func keepsClaim(_ info: libxl_dominfo, of owner: UniqueIdentifier) -> Bool {
+        info.domid != 0 && !info.dying && Self.uuid(of: info) == owner
     }
 
     private func isGone(_ domain: UInt32, _ context: XenContext) -> Bool {
