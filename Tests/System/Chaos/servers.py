@@ -381,6 +381,12 @@ class Site:
         wait("a migration", self.is_well)
 
 
+def promised_protection(machine):
+    """A machine without a spare server is shown as unprotected, but must run again too. One that waits for its disks cannot."""
+    protection = machine["protection"]
+    return "protected" if protection.get("keepsLease") and not machine.get("waitsForDisks") else protection["status"]
+
+
 def is_protected_and_running(machine):
     return machine["status"] == "Running" and machine.get("protection", {}).get("status") == "protected"
 
@@ -463,7 +469,7 @@ class Observer(threading.Thread):
         status, answer = self.site.request(connection, "GET", "/v1/vms?consistency=stale")
         if status != 200:
             return False
-        machines = {machine["name"]: [machine["status"], machine.get("server"), machine["protection"]["status"]]
+        machines = {machine["name"]: [machine["status"], machine.get("server"), promised_protection(machine)]
                     for machine in answer["machines"]}
         master = answer["meta"].get("master")
         self.site.record("statement", server=self.server.name, master=master, machines=machines)

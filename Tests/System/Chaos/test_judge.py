@@ -6,6 +6,7 @@ from alert_truth import CHANNELS, Cause, judge_alerts
 from data_truth import BYTES, SETTINGS, SIZE, Verdict
 from data_world import Moment
 from judge import judge, pairs
+from servers import promised_protection
 from truth import ROWS
 
 ALL = ["alpha", "bravo", "charlie"]
@@ -111,6 +112,12 @@ class TruthTests(unittest.TestCase):
         self.finds(["not-protected"], power_cut(30), started(70))
         self.finds([], power_cut(30), broken(5, 150, ["charlie"], "agent-killed"), started(170))
         self.finds(["not-protected"], says(28, 30, "Running"), [host(30, "alpha", "ended")], started(170))
+
+    def test_a_machine_without_a_spare_server_is_judged_as_protected(self):
+        leased = {"protection": {"status": "unprotected", "keepsLease": True}}
+        self.assertEqual(promised_protection(leased), "protected")
+        self.assertEqual(promised_protection(leased | {"waitsForDisks": True}), "unprotected")
+        self.assertEqual(promised_protection({"protection": {"status": "unprotected"}}), "unprotected")
 
     def test_no_known_fault_excuses_a_pool_in_which_one_server_may_fail(self):
         for may_fail, since, expected in ((True, 5, ["may-not-fail"]), (False, 5, []), (True, 31, [])):
