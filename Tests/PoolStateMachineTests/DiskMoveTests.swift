@@ -538,6 +538,31 @@ struct DiskMoveTests {
         #expect(Self.code(accepted) == nil)
     }
 
+    @Test("saved devices follow a disk that is not attached yet")
+    func followsSavedDisk() throws {
+        var pool = try Pool()
+        pool.scene.apply(.createVolume(try StorageScene.volume("more", .empty(Mebibytes(100)), in: "main")))
+        pool.finishJobs()
+        var needs = try pool.machine.requirements
+        needs.disks.append(MachineDisk("/repo/disks/more.img"))
+        let text = "name = 'web'\ndisk = ['file:/near/disks/data.img,xvda,w', 'file:/repo/disks/more.img,xvdb,w']\n"
+        let basis = PoolState.digest(ofConfigurationOf: try pool.machine)
+        var change = MachineChange()
+        change.nextStart = .saveWithDevices(
+            ConfigurationChange(basis: basis, configuration: text, requirements: needs, keepsDomain: false, hostSettings: []))
+        pool.scene.apply(.machine(.numbered(pool.id), .change(change)))
+
+        pool.scene.apply(.volume(try StorageScene.reference("more"), .move(to: try Pool.repository("other"))))
+        pool.finishJobs()
+
+        let machine = try pool.machine
+        let later = try #require(machine.withSavedDevices)
+        let isUpToDate = SavedDeviceReview(of: machine, pool.scene.state).isUpToDate
+        #expect(isUpToDate)
+        #expect(later.requirements.diskPaths == ["/near/disks/data.img", "/other/disks/more.img"])
+        #expect(later.configuration.contains("/other/disks/more.img"))
+    }
+
     @Test("a named repository gets the disk, and is refused if no disk would move")
     func namedRepository() throws {
         var (local, shared) = (try Pool(), try Pool(in: "main"))

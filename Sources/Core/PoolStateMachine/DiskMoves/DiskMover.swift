@@ -169,8 +169,7 @@ private struct DiskSwitch {
     }
 
     func commit(as newState: VolumeState, _ task: TaskID, isCharged: Bool, _ state: inout PoolState) {
-        var keepsSavedDevices = false
-        if let id = machine?.id, let former = state.machines[id] { keepsSavedDevices = SavedDeviceReview(of: former, state).isUpToDate }
+        let followers = machinesWithSavedDevices(state)
         for var (old, new) in pairs {
             state.storage.remove(new)
             (old.name, new.name) = (new.name, old.name)
@@ -194,15 +193,29 @@ private struct DiskSwitch {
             let repository = state.repositories[new.repository]?.name
             state.context.note(new, .volumeChanged, .diskHasMoved(volume: new.name, repository: repository, path: state.path(of: new)))
         }
-        if var moved = machine {
-            if keepsSavedDevices { moved.nextStart = SavedDeviceReview(of: moved, state).relocated(newPaths) }
-            state.machines.store(moved, at: state.appliedIndex)
+        if let machine { state.machines.store(machine, at: state.appliedIndex) }
+        for id in followers {
+            guard var follower = state.machines[id] else { continue }
+            follower.nextStart = SavedDeviceReview(of: follower, state).relocated(newPaths)
+            state.machines.store(follower, at: state.appliedIndex)
         }
         for (_, new) in pairs {
             let path = state.path(of: new)
             state.machines.generationIDs.noteMove(to: path)
         }
         relocateSnapshots(&state)
+    }
+
+    /// The machines whose saved devices are up to date, and that have a moving disk now or after their next start.
+    private func machinesWithSavedDevices(_ state: PoolState) -> [VirtualMachineID] {
+        var found: [VirtualMachineID] = []
+        for stored in state.machines.stored {
+            guard let disks = stored.machine.nextStart?.devices?.disks else { continue }
+            let isSaved = disks.contains { newPaths[StoragePath.normalized($0.path)] != nil }
+            guard isSaved || stored.machine.id == machine?.id else { continue }
+            if SavedDeviceReview(of: stored.machine, state).isUpToDate { found.append(stored.machine.id) }
+        }
+        return found.sorted()
     }
 
     /// A snapshot has no copy of a read-only disk, only its path.
