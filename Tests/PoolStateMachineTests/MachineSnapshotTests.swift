@@ -209,6 +209,23 @@ struct MachineSnapshotTests {
         #expect(try scene.machine.requirements == former.requirements && scene.snapshots == [target] && scene.state.volumes.count == 4)
     }
 
+    @Test("a recovered pool deletes no file of a failed rollback, because the guest may have used it")
+    func keepsFilesAfterRecovery() throws {
+        var scene = try Scene()
+        let target = try scene.take("first")
+        let outcome = try scene.rollBack(to: target)
+        let task = try scene.pool.scene.task(outcome)
+        scene.pool.scene.report(task, .done(StorageFindings()))
+
+        scene.pool.scene.apply(.recoverPool(without: [PoolScene.three]), by: .master(PoolScene.one))
+        scene.pool.scene.report(task, .failed(cause: .foreign("full")))
+        scene.advance()
+
+        #expect(scene.state.tasks[task]?.state == .failed)
+        #expect(scene.state.storageJobs.isEmpty)
+        #expect(scene.state.volumes.count == 4)
+    }
+
     @Test("another group, a lock, the quota and the review of settings hold for snapshots too")
     func refuses() throws {
         var scene = try Scene()

@@ -44,6 +44,7 @@ extension PoolState {
                 server: servers[survivor]?.name.text ?? survivor.description, lost: Array(names.prefix(10)), rest: max(0, names.count - 10))
         )
         DiskMover.doubtCopies(&self)
+        SnapshotKeeper.doubtRollbacks(&self)
         for server in left { serverTable.leaveOut(server.id) }
         for server in left { lose(server) }
         // The lost entries may have given out the next MAC addresses.

@@ -123,6 +123,18 @@ enum SnapshotKeeper {
         state.context.setTask(job.id, .running, cause: .taskBeingCancelled)
     }
 
+    /// Marks the new disks of unfinished rollbacks at a recovery. The lost end of the log may have given them to a guest (hazard B21).
+    static func doubtRollbacks(_ state: inout PoolState) {
+        for id in state.snapshots.unfinished {
+            guard let snapshot = state.snapshots[id], snapshot.work?.failure == nil else { continue }
+            for disk in snapshot.work?.rollback?.disks ?? [] {
+                guard var volume = state.volumes[disk.volume] else { continue }
+                volume.madeWith = snapshot.machine
+                state.storage.store(volume, at: state.appliedIndex)
+            }
+        }
+    }
+
     // MARK: Following other commands
 
     /// Follows any command that has succeeded: it may have ended a job, a suspend, a resume or a placement.
@@ -210,8 +222,8 @@ enum SnapshotKeeper {
         if let failure {
             ended.work?.stage = .failed
             ended.work?.failure = failure
-            // No job has begun these volumes.
-            for volume in snapshot.volumes.compactMap({ state.volumes[$0] }) where volume.state.job == task {
+            // No job has begun these volumes, or `doubtRollbacks` has marked them. So no file is deleted for them.
+            for volume in snapshot.volumes.compactMap({ state.volumes[$0] }) where volume.state.job == task || volume.madeWith != nil {
                 state.storage.forget(volume, orFailWith: failure, state.surroundings, &state.context)
             }
             result = .snapshotFailed(vm: machine.name, snapshot: name, target: target, cause: failure)
