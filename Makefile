@@ -26,10 +26,11 @@ demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end a
 	@$(MAKE) --no-print-directory pages-if-possible program
 	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut $(if $(ONCE),--once)
 
+# With a slower clock, the web UI would miss the pulse of the server, and report a lost connection.
 demo-xen: iso ## Install an emulated server from the ISO file, and run real Xen with a guest there, until Ctrl-C (as root)
 	@Deploy/install-packages.sh laboratory
 	@Deploy/install-packages.sh computers
-	guest=$$(Tests/System/Server/images.sh small); Tests/System/Server/demo-xen.py .build/ovm.iso $(OVM) "$$guest"
+	guest=$$(Tests/System/Server/images.sh small); SLOWDOWN=$(or $(SLOWDOWN),3) Tests/System/Server/demo-xen.py .build/ovm.iso $(OVM) "$$guest"
 
 test: ## Run the lint, all Swift tests and all browser tests (SUITES='lint RaftCoreTests': only some)
 	@Deploy/install-packages.sh python
