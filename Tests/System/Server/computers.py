@@ -1,14 +1,18 @@
 """Empty emulated computers with real firmware, for the ISO file."""
 
+import contextlib
+import http.client
 import json
 import os
+import pathlib
 import re
 import secrets
 import shutil
+import ssl
 import subprocess
 import time
 
-from servers import HERE, run, until
+from servers import HERE, LIMIT, Failure, run, until
 
 # One second of a computer takes this many real seconds. Otherwise Xen's scripts would exceed their time limits.
 SLOWDOWN = int(os.environ.get("SLOWDOWN", 4))
@@ -139,8 +143,42 @@ class Client:
     def await_guest(self, machine):
         until("the guest", lambda: "GUEST count=" in self("vm", "console", machine, "--log"), pause=15)
 
+    def import_template(self, image, repository):
+        self("template", "import", image, "--name=tiny", "--type=pvh", f"--repository={repository}")
+
     def start_guest(self, image, server):
-        repository = f"--repository={server}-local"
-        self("template", "import", image, "--name=tiny", "--type=pvh", repository)
-        self("vm", "create", "guest", "--template=tiny", "--memory=192M", repository, "--start")
+        self.import_template(image, f"{server}-local")
+        self("vm", "create", "guest", "--template=tiny", "--memory=192M", f"--repository={server}-local", "--start")
         self.await_guest("guest")
+
+
+class ForwardedClient(Client):
+    """For a server behind a forwarded port on loopback. The command line would send an upload to the own address of that server."""
+
+    def __init__(self, program, work, server, key):
+        super().__init__(program, work, server, key)
+        self.server = server
+
+    def request(self, method, path, body, headers=None):
+        headers = {"Authorization": "Bearer " + json.loads(self.login)["token"], "Content-Type": "application/json"} | (headers or {})
+        connection = http.client.HTTPSConnection(self.server, timeout=LIMIT, context=ssl._create_unverified_context())
+        with contextlib.closing(connection):
+            connection.request(method, path, body, headers)
+            answer = connection.getresponse()
+            text = answer.read().decode()
+        if answer.status >= 300:
+            raise Failure(f"{method} {path} has the status {answer.status}: {text}")
+        return json.loads(text or "{}")
+
+    def await_ready(self, path):
+        until(path, lambda: self.request("GET", path, None)["status"] in ("ready", "failed"))
+
+    def import_template(self, image, repository):
+        content = pathlib.Path(image).read_bytes()
+        volume = {"name": "image", "kind": "package", "repository": repository, "upload": {"bytes": len(content)}}
+        task = self.request("POST", "/v1/volumes", json.dumps(volume))["task"]
+        until("the start of the upload", lambda: self.request("GET", f"/v1/uploads/{task}", None))
+        self.request("PATCH", f"/v1/uploads/{task}", content, {"Content-Type": "application/offset+octet-stream", "Upload-Offset": "0"})
+        self.await_ready("/v1/volumes/image")
+        self.request("POST", "/v1/templates", json.dumps({"name": "tiny", "fromPackage": "image", "domainType": "pvh"}))
+        self.await_ready("/v1/templates/tiny")

@@ -10,7 +10,7 @@ import pathlib
 import sys
 import tempfile
 
-from computers import PASSWORD, SLOWDOWN, Client, Computer
+from computers import PASSWORD, SLOWDOWN, Computer, ForwardedClient
 from servers import Failure, free_port, step
 
 
@@ -23,7 +23,7 @@ def demonstrate(server, address, program, guest):
         server.switch_on()
         _, fingerprint, key = server.banner()
     with step(server.name, "a guest boots"):
-        Client(program, server.folder, address, key).start_guest(guest, server.name)
+        ForwardedClient(program, server.folder, address, key).start_guest(guest, server.name)
     print(f"""
 The web UI is at https://{address}/
   name:         admin
