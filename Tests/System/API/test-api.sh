@@ -12,7 +12,8 @@ ovm=$1
 schemathesis=$2
 seed=${3:-$RANDOM}
 examples=${EXAMPLES:-30}
-patience=${PATIENCE:-1500}
+# Each backup target that cannot be reached takes about 15 s.
+patience=${PATIENCE:-3600}
 here=$(cd "$(dirname "$0")" && pwd)
 python=$(dirname "$schemathesis")/python
 folder=$(mktemp -d /tmp/ovm-api-XXXXXX)
