@@ -160,7 +160,7 @@ class ForwardedClient(Client):
         self.server = server
 
     def request(self, method, path, body, headers=None):
-        headers = {"Authorization": "Bearer " + json.loads(self.login)["token"], "Content-Type": "application/json"} | (headers or {})
+        headers = {"Authorization": "Bearer " + json.loads(self.login)["session"], "Content-Type": "application/json"} | (headers or {})
         connection = http.client.HTTPSConnection(self.server, timeout=LIMIT, context=ssl._create_unverified_context())
         with contextlib.closing(connection):
             connection.request(method, path, body, headers)
