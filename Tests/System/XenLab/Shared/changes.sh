@@ -19,7 +19,7 @@ part_changes() {
 
 # Only the memory of the lost server knows of the write at 8 MiB.
 part_unrecorded() {
-  local marked=cut$round home=vms
+  local marked=unrecorded$round home=vms
   needs "a protected machine has a backup" '
     has_target
     marked_begins 16
