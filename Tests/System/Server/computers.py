@@ -129,6 +129,8 @@ class Computer:
 class Client:
     """The command line on this computer, with the login of the first administrator."""
 
+    task_options = []
+
     def __init__(self, program, work, server, key):
         self.program = program
         self.file = work / "pool.json"
@@ -148,12 +150,14 @@ class Client:
 
     def start_guest(self, image, server):
         self.import_template(image, f"{server}-local")
-        self("vm", "create", "guest", "--template=tiny", "--memory=192M", f"--repository={server}-local", "--start")
+        self("vm", "create", "guest", "--template=tiny", "--memory=192M", f"--repository={server}-local", "--start", *self.task_options)
         self.await_guest("guest")
 
 
 class ForwardedClient(Client):
-    """For a server behind a forwarded port on loopback. The command line would send an upload to the own address of that server."""
+    """For a server behind a forwarded port on loopback. The command line uploads and follows tasks at the own address of a server."""
+
+    task_options = ["--no-wait"]
 
     def __init__(self, program, work, server, key):
         super().__init__(program, work, server, key)
