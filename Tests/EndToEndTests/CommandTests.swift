@@ -36,7 +36,7 @@ struct CommandTests {
     /// Runs a command that must succeed. On a busy machine, a waiting command may also print its progress.
     private func output(_ line: String) throws -> String {
         let outcome = try ovm(line)
-        #expect(outcome.status == 0 && outcome.errors.isEmpty, "\(line): \(outcome.status) \(outcome.errors)")
+        #expect(outcome.status == 0 && outcome.complaints.isEmpty, "\(line): \(outcome.status) \(outcome.errors)")
         return outcome.output
     }
 
@@ -233,7 +233,7 @@ struct CommandTests {
         let tasks = try output("task ls --no-headers")
 
         for outcome in [disk, interface, gone, drive, inserted, ejected, detached] {
-            #expect(outcome.status == 0 && outcome.errors.isEmpty, "\(outcome.errors)")
+            #expect(outcome.status == 0 && outcome.complaints.isEmpty, "\(outcome.errors)")
         }
         #expect(disk.output.contains("xvdb /dev/vg/data") && inserted.output.contains("xvdc /OVS/debian.iso, a CD drive"))
         #expect(!gone.output.contains(address) && !detached.output.contains("xvdb"))

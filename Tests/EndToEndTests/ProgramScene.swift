@@ -1,4 +1,5 @@
 import Foundation
+import PoolModel
 import Testing
 
 /// Runs the built program as a person would, in a temporary folder that is deleted afterwards.
@@ -179,13 +180,23 @@ enum LayoutRoot {
 
 /// Checks of error messages.
 extension ProgramScene.Outcome {
+    /// The lines of standard error without the progress of a task. A command prints that after one second, so it depends on the speed.
+    var complaints: [Substring] { errors.split(separator: "\n").filter { !Self.isProgress($0) } }
+
+    /// Whether `TaskLine` has written the line: a phase, or the cause of a delay.
+    private static func isProgress(_ line: Substring) -> Bool {
+        if let delay = line.prefixMatch(of: #/Task [0-9]+ \((\S+) \S+\): /#) { return PoolTaskKind(rawValue: String(delay.1)) != nil }
+        guard let phase = line.wholeMatch(of: #/(\S+) \S+: (.+)/#) else { return false }
+        return PoolTaskKind(rawValue: String(phase.1)) != nil && TaskPhase(rawValue: String(phase.2)) != nil
+    }
+
     /// Whether the command was refused with one line on standard error: one sentence for the cause, one for the remedy.
     var isOneSentenceOfEach: Bool { status == 1 && saysCauseAndRemedy }
 
     /// Whether standard error has a sentence for the cause and one for the remedy. They are on one line, or indented details are between
     /// them.
     var saysCauseAndRemedy: Bool {
-        let lines = errors.split(separator: "\n")
+        let lines = complaints
         let main = lines.filter { !$0.hasPrefix("  ") }
         let line = main.joined(separator: " ")
         return line.hasPrefix("ovm: ") && main.count <= (main.count < lines.count ? 2 : 1) && line.components(separatedBy: ". ").count >= 2
