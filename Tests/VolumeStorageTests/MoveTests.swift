@@ -77,6 +77,13 @@ struct MoveTests {
         #expect(noticed == [6, 13])
     }
 
+    @Test("the copy of a device fails if its counters cannot be read")
+    func needsCounters() {
+        let writes = DeviceWrites(to: "/dev/rbd0", counters: "/dev/null")
+
+        #expect(throws: StorageStop.self) { try writes.requireNone() }
+    }
+
     /// Sends a disk with some data from one repository to another.
     private static func carry(_ change: (inout VolumeStorageSettings) -> Void = { _ in }) async throws -> (
         results: [DomainOperationResult], isEqual: Bool, wasCopiedFirst: Bool

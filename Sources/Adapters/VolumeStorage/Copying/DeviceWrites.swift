@@ -23,7 +23,11 @@ struct DeviceWrites {
     }
 
     func requireNone() throws(StorageStop) {
-        guard Self.sectors(in: counters) != before else { return }
+        let after = Self.sectors(in: counters)
+        guard !before.isEmpty, !after.isEmpty else {
+            throw .other("The server cannot read \(counters), so a write to \(path) would not show. Run `ovm doctor` on that server.")
+        }
+        guard after != before else { return }
         throw .other("\(path) has changed while it was read, probably because a machine writes to it. Stop that machine, then try again.")
     }
 
