@@ -11,3 +11,10 @@ def filter_failure(context, failure, case, response):
     if isinstance(failure, RejectedPositiveData) and response.status_code == 400:
         return "refusal" not in json.loads(response.content)
     return True
+
+
+@schemathesis.hook
+def before_call(context, case, kwargs):
+    """A change of the test's own account could end its token. Each later request would get 401, and prove nothing."""
+    if case.path.startswith("/v1/accounts/{name}") and str((case.path_parameters or {}).get("name")).lower() == "admin":
+        case.path_parameters["name"] = "demo"

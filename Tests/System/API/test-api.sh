@@ -34,5 +34,10 @@ timeout "$patience" "$schemathesis" --config-file "$here/schemathesis.toml" run 
   --tls-verify false --checks all --max-response-time 120 --seed "$seed" --max-examples "$examples" \
   --generation-database none --request-timeout 120 --no-color || status=$?
 [ "$status" -ne 124 ] || echo "The test took longer than $patience s. Raise PATIENCE or lower EXAMPLES." >&2
+if ! curl --silent --show-error --fail --insecure --noproxy "*" --output /dev/null --header @- "https://$query/v1/accounts" \
+  <<<"Authorization: Bearer $OVM_TOKEN"; then
+  echo "The test has lost its token or its server, so its last requests prove nothing." >&2
+  status=1
+fi
 if [ -n "${KEEP_LOG:-}" ]; then cp "$folder/p/alpha/agent.log" "$KEEP_LOG"; fi
 exit "$status"
