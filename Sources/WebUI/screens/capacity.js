@@ -87,8 +87,8 @@ function CapacitySettings({ view }) {
         facts=${[
           ["A start that takes the room away", capacity.admission === "refuse" ? "is refused" : "gives a warning"],
           ["Automatic balance", capacity.isBalanceAutomatic ? "On" : "Off"],
-          ["Threshold", threshold === undefined ? undefined : count(threshold, "percentage point")],
-          ["Quiet time", quietSeconds === undefined ? undefined : duration(quietSeconds * 1000)],
+          ["Threshold", typeof threshold === "number" ? count(threshold, "percentage point") : undefined],
+          ["Quiet time", typeof quietSeconds === "number" ? duration(quietSeconds * 1000) : undefined],
         ]}
       />
       ${isChanging && html`<${CapacityDialog} settings=${view.pool.settings} onClose=${() => setIsChanging(false)} />`}

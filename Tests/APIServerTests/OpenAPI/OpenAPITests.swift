@@ -28,6 +28,36 @@ struct OpenAPITests {
         }
     }
 
+    @Test("gives each integer of a request its range")
+    func boundsIntegers() {
+        for (name, object) in OpenAPIDocument.sentObjects {
+            for property in object.properties { #expect(property.schema.json != OpenAPISchema.integer.json, "\(name).\(property.name)") }
+        }
+    }
+
+    @Test("allows null and refuses unknown keys also in the inner objects of a request")
+    func describesInnerObjects() throws {
+        let validator = SchemaValidator(document: try document())
+        let schema: [String: Any] = ["$ref": "#/components/schemas/StorageSource"]
+        let absent: [String: Any] = ["address": "nfs://nas/vms", "user": NSNull()]
+        let unknown: [String: Any] = ["address": "nfs://nas/vms", "usr": "anna"]
+
+        #expect(validator.mismatches(absent, schema).isEmpty)
+        #expect(validator.mismatches(unknown, schema).count == 1)
+    }
+
+    @Test(
+        "allows the same addresses of devices as the pool",
+        arguments: ["000", "03:00.0", "0000:0A:1f.7", "03:20.0", "03:00.8", "1-2", "255-1.199.20", "256-1", "1-0", "1-02", "1-2.", "1.2"])
+    func describesDeviceAddresses(text: String) throws {
+        let bytes = try APIJSON.bytes(of: ValueForm.deviceAddress.schema.json)
+        let schema = try #require(try JSONSerialization.jsonObject(with: Data(bytes)) as? [String: Any])
+
+        let isAllowed = SchemaValidator(document: [:]).mismatches(text, schema).isEmpty
+
+        #expect(isAllowed == (DeviceAddress(text) != nil))
+    }
+
     @Test("has exactly the routes of the service")
     func bothWays() throws {
         let paths = try #require(try document()["paths"] as? [String: [String: [String: Any]]])

@@ -50,7 +50,7 @@ package struct UpdatePoolRequest: APIObject {
     package static let schema = SchemaNotes(
         "UpdatePool", "Options of an update.",
         [
-            Field("check", "The task of the check whose lists the pool installs. It must be the newest check."),
+            Field("check", .natural, "The task of the check whose lists the pool installs. It must be the newest check."),
             Field("reboot", "Whether the servers that need a reboot get one afterwards; default: true."),
             Field("shutDown", "Whether machines that cannot migrate are shut down for the reboot, and started again; default: false."),
             Field("timeoutSeconds", .whole(PoolReboot.timeouts), "The time for one server to install, and again to reboot; default: 1200."),

@@ -23,11 +23,21 @@ enum OpenAPIDocument {
 
     static let operations = PoolAPI.routes.map(\.declaration)
 
+    private static let requests: [any APIObject.Type] = operations.compactMap { $0.request as? any APIObject.Type }
+
+    /// Each operation can answer with a problem. A join with `dryRun` has another answer than it declares.
+    private static let answers: [any APIObject.Type] =
+        operations.compactMap { $0.response as? any APIObject.Type } + [ProblemDocument.self, JoinCheckedDocument.self]
+
     /// All objects that the operations use, by name.
-    static let objects: [String: OpenAPIObject] = {
-        // Each operation can answer with a problem. A join with `dryRun` has another answer than it declares.
-        var pending: [any APIObject.Type] = [ProblemDocument.self, JoinCheckedDocument.self]
-        pending += operations.flatMap { [$0.request, $0.response] }.compactMap { $0 as? any APIObject.Type }
+    static let objects = parts(of: requests + answers)
+
+    /// The objects that clients send, by name.
+    static let sentObjects = parts(of: requests)
+
+    /// These objects and all objects inside them, by name.
+    private static func parts(of bodies: [any APIObject.Type]) -> [String: OpenAPIObject] {
+        var pending = bodies
         var types: [String: any APIObject.Type] = [:]
         var objects: [String: OpenAPIObject] = [:]
         while let type = pending.popLast() {
@@ -41,11 +51,11 @@ enum OpenAPIDocument {
             pending += object.properties.compactMap(\.schema.reference)
         }
         return objects
-    }()
+    }
 
     private static var json: JSONValue {
-        let bodies = Set(operations.compactMap { ($0.request as? any APIObject.Type)?.schema.name })
-        let schemas = objects.mapValues { $0.json(isRequest: bodies.contains($0.notes.name)) }
+        let answered = parts(of: answers)
+        let schemas = objects.mapValues { $0.json(isRequest: sentObjects[$0.notes.name] != nil, isAnswer: answered[$0.notes.name] != nil) }
         var paths: [String: [String: JSONValue]] = [:]
         for operation in operations { paths[operation.path, default: [:]][operation.method.lowercased()] = operation.json }
         let security: JSONValue = ["bearer": ["type": "http", "scheme": "bearer"], "certificate": ["type": "mutualTLS"]]

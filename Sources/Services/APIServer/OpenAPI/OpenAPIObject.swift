@@ -28,8 +28,10 @@ struct OpenAPIObject: Sendable {
         }
     }
 
-    /// - Parameter isRequest: whether clients send the object. Unknown keys are then refused, and `null` means absent.
-    func json(isRequest: Bool) -> JSONValue {
+    /// - Parameters:
+    ///   - isRequest: whether clients send the object, also as a part of another one. `null` then means absent.
+    ///   - isAnswer: whether servers send it. A later version may then add keys. Otherwise the schema refuses unknown keys.
+    func json(isRequest: Bool, isAnswer: Bool) -> JSONValue {
         var described: [String: JSONValue] = [:]
         for property in properties {
             var keywords = property.schema.keywords(isNullable: isRequest && !property.isRequired)
@@ -41,7 +43,7 @@ struct OpenAPIObject: Sendable {
             "required": .list(properties.filter(\.isRequired).map { .text($0.name) }),
             "properties": .object(described), "example": .object(OpenAPIExample.members(of: self)),
         ]
-        if isRequest { members["additionalProperties"] = .boolean(false) }
+        if !isAnswer { members["additionalProperties"] = .boolean(false) }
         if !notes.leastElements.isEmpty { members["anyOf"] = .list(notes.leastElements.map(Self.requirement)) }
         return .object(members)
     }

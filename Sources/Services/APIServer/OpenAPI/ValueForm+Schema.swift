@@ -10,6 +10,11 @@ import PoolViews
 import VMConfigFile
 
 extension ValueForm {
+    private static let pciFunction = "([0-9A-Fa-f]{4}:)?[0-9A-Fa-f]{2}:[01][0-9A-Fa-f][.][0-7]"
+    /// 1 to 255.
+    private static let usbNumber = "([1-9][0-9]?|1[0-9]{2}|2[0-4][0-9]|25[0-5])"
+    private static let usbPort = "\(usbNumber)-\(usbNumber)([.]\(usbNumber))*"
+
     /// The schema of the values. The sets of words come from the enums that the API uses, so a new case is documented automatically.
     var schema: OpenAPISchema {
         switch self {
@@ -121,7 +126,7 @@ extension ValueForm {
         case .networkName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,14}$", example: "xenbr0")
         case .newNetworkName: like(.networkName, example: "shop")
         case .deviceName: like(.ruleName, example: "dongle")
-        case .deviceAddress: text(pattern: "^[0-9A-Fa-f:.-]{3,32}$", example: "0000:03:00.0")
+        case .deviceAddress: text(pattern: "^(\(Self.pciFunction)|\(Self.usbPort))$", length: 3...32, example: "0000:03:00.0")
         case .networkKind: text(words: ["vlan", "bridge", "private"], example: "vlan")
         case .addressSpan: text(pattern: "^[0-9a-fA-F.:]{2,45}(-[0-9a-fA-F.:]{1,45})?$", example: "10.0.0.60-10.0.0.69")
         case .addressRange: text(pattern: "^[0-9a-fA-F.:]{2,45}(-[0-9a-fA-F.:]{1,45})?/[0-9]{1,3}$", example: "10.0.0.5-10.0.0.250/24")
