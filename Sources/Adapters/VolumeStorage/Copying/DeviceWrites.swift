@@ -25,7 +25,7 @@ struct DeviceWrites {
     func requireNone() throws(StorageStop) {
         let after = Self.sectors(in: counters)
         guard !before.isEmpty, !after.isEmpty else {
-            throw .other("The server cannot read \(counters), so a write to \(path) would not show. Run `ovm doctor` on that server.")
+            throw .other("The server cannot read \(counters), so a write to \(path) would not show. Check that server (`ovm doctor`).")
         }
         guard after != before else { return }
         throw .other("\(path) has changed while it was read, probably because a machine writes to it. Stop that machine, then try again.")
