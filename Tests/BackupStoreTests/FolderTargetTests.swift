@@ -25,6 +25,25 @@ struct FolderTargetTests {
         #expect(try scene.shell("ls target/keys | wc -l; ls store | grep -c work; true") == "1\n0")
     }
 
+    @Test("creations at the same time make one repository with one key")
+    func createsOnce() async throws {
+        let scene = try Scene()
+
+        try await scene.expectOneCreation(at: BackupAccess(address: "\(scene.folder)/new", key: Scene.key))
+
+        #expect(try scene.shell("ls -A new/keys | wc -l") == "1")
+    }
+
+    @Test("a target that has a key but no config gets no second key")
+    func keepsLoneKey() async throws {
+        let scene = try Scene { $0.answerLimit = .seconds(20) }
+        let before = try scene.shell("rm target/config; ls -AR target")
+
+        #expect(await fault { try await scene.store.open(scene.target, mayCreate: true) } == .unfit)
+
+        #expect(try scene.shell("ls -AR target") == before)
+    }
+
     @Test("a disk with holes and a short end comes back byte by byte, also onto old data, and by the commands of the manual")
     func restores() async throws {
         let scene = try Scene()

@@ -94,6 +94,16 @@ final class Scene: Sendable {
 
     func list(_ other: BackupAccess? = nil) async throws -> [String] { try await store.list(other ?? target, subject: nil).map(\.id) }
 
+    /// Creates a target twice at the same time, and uses it.
+    func expectOneCreation(at new: BackupAccess) async throws {
+        async let first = store.open(new, mayCreate: true)
+        async let second = store.open(new, mayCreate: true)
+        let opened = try await [first, second]
+        #expect(opened[0].identity == opened[1].identity)
+        #expect(opened[0].isNew != opened[1].isNew)
+        try await expectRestore(try await backUpOnePiece(to: new), from: new)
+    }
+
     /// Restores the disk, and compares each byte with a file.
     func expectRestore(_ backup: StoredBackup, from other: BackupAccess? = nil, equals file: String = "image") async throws {
         let bytes = backup.disks[0].bytes

@@ -47,13 +47,13 @@ struct ServerTargetTests {
             exec \(Server.programs)/usr/sbin/sshd -De -f /dev/null -h $PWD/host -o ListenAddress=127.0.0.1:$PORT -o StrictModes=no \
               -o AuthorizedKeysFile=$PWD/user.pub -o 'Subsystem=sftp /usr/lib/openssh/sftp-server'"
             """)
-        var target = BackupAccess(address: "sftp://root@127.0.0.1:\(server.port)\(scene.folder)/new", key: Scene.key)
+        var target = BackupAccess(address: "sftp://root@127.0.0.1:\(server.port)\(scene.folder)/new/pool", key: Scene.key)
         target.privateKey = try scene.shell("sed 's/$/\\r/' user")
         #expect(await fault { try await scene.list(target) } == .invalid)
         target.hostKeys = try await scene.store.hostKeys(of: target.address)
         #expect(target.hostKeys == [try scene.shell("cut -d ' ' -f 1,2 host.pub")])
-        #expect(try await scene.store.open(target, mayCreate: true).isNew)
-        try scene.shell("test -f new/config")
+        try await scene.expectOneCreation(at: target)
+        #expect(try scene.shell("stat -c %a new/pool/config new/pool/keys/*") == "600\n600")
         for pool in [Scene.machine, UniqueIdentifier(high: 3, low: 4)] {
             #expect(try await scene.store.claim(target, for: pool, takesOver: true) == pool)
         }
@@ -129,6 +129,11 @@ struct ServerTargetTests {
         #expect(await fault { try await scene.store.open(plain, mayCreate: false) } == .noRepository)
         #expect(try await scene.store.open(plain, mayCreate: true).objectLock == nil)
         #expect(try await scene.store.extendLocks(plain) == nil)
+        for place in ["absent/pool", "vault/second"] {
+            var new = target
+            new.address = "s3:\(address)/\(place)"
+            try await scene.expectOneCreation(at: new)
+        }
         #expect(try await scene.store.open(target, mayCreate: false).objectLock == ObjectLock(days: 1, isStrict: true))
         for pool in [Scene.machine, UniqueIdentifier(high: 3, low: 4)] {
             #expect(try await scene.store.claim(target, for: pool, takesOver: true) == pool)

@@ -13,7 +13,9 @@ enum Names {
     }
 
     /// A name for a file that is not complete yet. restic ignores it.
-    static func draft() -> String { "ovm-draft-\(UInt64.random(in: 0...UInt64.max))" }
+    static func draft() -> String { "\(draftPrefix)\(UInt64.random(in: 0...UInt64.max))" }
+
+    static let draftPrefix = "ovm-draft-"
 
     static func folder(_ number: Int) -> String { padded(number, to: 6) }
     static func piece(_ index: Int) -> String { padded(index, to: 8) }

@@ -163,6 +163,25 @@ extension Bucket: TargetFiles {
     /// With object lock, this only hides the version.
     func remove(_ name: String) throws(BackupError) { try transfer(name, "s3:DeleteObject", ["--request", "DELETE"]) }
 
+    /// A bucket has no folders.
+    func create(folders: [String]) throws(BackupError) {
+        guard try get("?list-type=2&max-keys=1&prefix=\(Names.escaped(prefix))").status == 404 else { return }
+        // S3 refuses the name of its default region.
+        let place = "<CreateBucketConfiguration><LocationConstraint>\(region)</LocationConstraint></CreateBucketConfiguration>"
+        let body: [UInt8] = region == "us-east-1" ? [] : Array(place.utf8)
+        let file = try call.work.write("bucket", body)
+        let put = ["--request", "PUT", "--data-binary", "@\(file)", "--header", "Content-Type: application/xml"]
+        let answer = try send([""], body: body, put)[0]
+        guard answer.status == 200 || answer.all("Code") == ["BucketAlreadyOwnedByYou"] else { throw answer.error("s3:CreateBucket") }
+    }
+
+    func names(in name: String) throws(BackupError) -> [String] {
+        let start = "\(prefix)\(name)/"
+        let page = try get("?list-type=2&prefix=\(Names.escaped(start))")
+        guard page.status == 200 else { throw page.error("s3:ListBucket") }
+        return page.all("Key").map { String($0.dropFirst(start.count)) }
+    }
+
     private func transfer(_ name: String, _ action: String, body: [UInt8] = [], _ extra: [String]) throws(BackupError) {
         let answer = try send(["/\(prefix)\(name)"], body: body, extra, seconds: Self.transferSeconds)[0]
         guard (200..<300).contains(answer.status) else { throw answer.error(action) }

@@ -125,9 +125,9 @@ struct Restic {
         do { configuration = try JSON.read(try output(["cat", "config", "--no-lock"], limit: 4_096)) } catch {
             guard error.kind == .noRepository, mayCreate else { throw error }
             if let folder { try Self.requireUnused(folder) }
-            try run(["init", "--repository-version", "2"])
+            let isNew = try NewRepository(for: self).publish()
             var opened = try open(mayCreate: false)
-            opened.isNew = true
+            opened.isNew = isNew
             return opened
         }
         guard Names.isIdentifier(configuration.id) else { throw BackupError(.damaged, "the repository has no identity") }
@@ -138,16 +138,17 @@ struct Restic {
         return opened
     }
 
-    /// restic would make a repository anywhere: below a mistyped folder, among other files, or in place of storage that is not mounted.
+    /// A repository must not appear below a mistyped folder, among other files, or in place of storage that is not mounted.
     private static func requireUnused(_ folder: String) throws(BackupError) {
         if let mount = MountTable().missingMount(above: folder) {
             throw BackupError(.unfit, "/etc/fstab lists \(mount), but it is not mounted")
         }
         let parent = String(folder[...(folder.lastIndex(of: "/") ?? folder.startIndex)])
         guard SystemFile.exists(parent) else { throw BackupError(.unfit, "\(parent) does not exist") }
-        // An interrupted restic leaves its folders.
-        let harmless = ["lost+found", "data", "index", "keys", "locks", "snapshots"]
-        if let name = SystemFile.names(in: folder, limit: 64).first(where: { !harmless.contains($0) && !$0.hasPrefix(".") }) {
+        // Another creation may have been interrupted, or may have ended just now.
+        let harmless = ["lost+found", "config"] + NewRepository.folders
+        let names = SystemFile.names(in: folder, limit: 64)
+        if let name = names.first(where: { !harmless.contains($0) && !$0.hasPrefix(".") && !$0.hasPrefix(Names.draftPrefix) }) {
             throw BackupError(.unfit, "it has other files, such as \(name)")
         }
     }

@@ -7,6 +7,25 @@ protocol TargetFiles {
     /// Nobody sees a part of the content.
     func write(_ name: String, _ bytes: [UInt8]) throws(BackupError)
     func remove(_ name: String) throws(BackupError)
+    /// Creates the target with these folders in it. What exists stays as it is.
+    func create(folders: [String]) throws(BackupError)
+    /// The names in a folder that exists. It is only for folders with a few files.
+    func names(in name: String) throws(BackupError) -> [String]
+}
+
+extension TargetFiles {
+    /// The key files of the repository, without drafts.
+    func keyNames() throws(BackupError) -> [String] { try names(in: "keys").filter(Names.isIdentifier) }
+}
+
+extension WatchedProgram {
+    /// Returns the lines of a short output. Throws unless the program succeeds.
+    @discardableResult
+    fileprivate func lines() throws(BackupError) -> [String] {
+        let (end, bytes) = try output(limit: 64 * 1_024)
+        guard end.isSuccess else { throw Faults.error(in: end.errors) }
+        return bytes.split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) }
+    }
 }
 
 /// Programs do the work, because a call can end them while the storage hangs.
@@ -36,11 +55,17 @@ struct FolderFiles: TargetFiles {
 
     func remove(_ name: String) throws(BackupError) { try run(#"rm -f "$2""#, on: name, []) }
 
+    func create(folders: [String]) throws(BackupError) {
+        let script = #"umask 077; mkdir -p "$0" && cd -P "$0" && mkdir -p "$@""#
+        try WatchedProgram(["sh", "-c", script, folder] + folders, call).lines()
+    }
+
+    func names(in name: String) throws(BackupError) -> [String] { try WatchedProgram(["ls", "\(folder)/\(name)"], call).lines() }
+
     private func run(_ script: String, on name: String, _ more: [String]) throws(BackupError) {
         var writer = program(Self.entry(creating: true) + script, on: name, more)
         writer.stallLimit = call.settings.stallLimit
-        let end = try writer.output(limit: 4_096).end
-        guard end.isSuccess else { throw Faults.error(in: end.errors) }
+        try writer.lines()
     }
 
     /// The script gets the target as `$0`, the folders of the file as `$1`, and its last name as `$2`.
@@ -90,10 +115,21 @@ struct SFTPFiles: TargetFiles {
 
     func remove(_ name: String) throws(BackupError) { try run("rm \(folder)/\(name)") }
 
-    private func run(_ commands: String, limit: Int = 0) throws(BackupError) {
+    func create(folders: [String]) throws(BackupError) {
+        let names = folder.split(separator: "/")
+        let parents: [String] = names.indices.map { "/" + names[...$0].joined(separator: "/") }
+        let paths: [String] = parents + folders.map { "\(folder)/\($0)" }
+        // `mkdir` also fails for a folder that exists, so `cd` decides.
+        try run(paths.map { "-mkdir \($0)\n" }.joined() + folders.map { "cd \(folder)/\($0)" }.joined(separator: "\n"))
+    }
+
+    /// sftp does not print a command that begins with `@`.
+    func names(in name: String) throws(BackupError) -> [String] { try run("@cd \(folder)/\(name)\n@ls -1") }
+
+    @discardableResult
+    private func run(_ commands: String, limit: Int = 0) throws(BackupError) -> [String] {
         let batch = try call.work.write("batch", "\(commands)\n".utf8)
         let words = ["prlimit", "--fsize=\(limit)", "--core=0", "sftp", "-F", "\(call.work.path)/ssh", "-b", batch, "target"]
-        let end = try WatchedProgram(words, call).output(limit: 64 * 1_024).end
-        guard end.isSuccess else { throw Faults.error(in: end.errors) }
+        return try WatchedProgram(words, call).lines()
     }
 }
