@@ -44,6 +44,17 @@ struct FolderTargetTests {
         #expect(try scene.shell("ls -AR target") == before)
     }
 
+    @Test("no repository is created over backups that have lost their key file")
+    func keepsOldBackups() async throws {
+        let scene = try Scene()
+        try await scene.backUpOnePiece()
+        let before = try scene.shell("rm target/config target/keys/*; ls -AR target")
+
+        #expect(await fault { try await scene.store.open(scene.target, mayCreate: true) } == .unfit)
+
+        #expect(try scene.shell("ls -AR target") == before)
+    }
+
     @Test("a disk with holes and a short end comes back byte by byte, also onto old data, and by the commands of the manual")
     func restores() async throws {
         let scene = try Scene()

@@ -30,30 +30,47 @@ struct NewRepository {
 
     /// Copies the repository to the target. Returns false if somebody else has created one there meanwhile.
     ///
-    /// - Throws: `unfit` if the target keeps a key file without `config`. Backups may need that file, so it stays.
+    /// - Throws: `unfit` if the target has a key file or backups, but no `config`. These files stay.
     func publish() throws(BackupError) -> Bool {
         try target.create(folders: Self.folders)
         let deadline = ContinuousClock.now + call.settings.answerLimit
-        while try target.read("config", limit: Self.fileBytes) == nil {
-            if try placeOnlyKey() {
-                try target.write("config", configuration)
-                return true
+        var mayTry = true
+        while try !hasConfiguration() {
+            if mayTry, try target.keyNames().isEmpty {
+                try requireNoBackups()
+                // Of two servers that write a key and then look, at least one sees the other.
+                try target.write("keys/\(keyName)", key)
+                let keys = try target.keyNames()
+                if keys == [keyName] {
+                    try writeConfiguration()
+                    return true
+                }
+                try target.remove("keys/\(keyName)")
+                // Both may take their keys back. Only one tries again, so they do not meet twice.
+                mayTry = keys.min() == keyName
             }
             guard ContinuousClock.now < deadline else {
                 throw BackupError(.unfit, "it has a key but no file config: a creation was interrupted, or that file is lost")
             }
-            // Two servers may both have taken their keys back.
-            poll(nil, 0, Int32.random(in: 100...1_000))
+            poll(nil, 0, 500)
         }
         return false
     }
 
-    /// Of two servers that write a key and then look, at least one sees the other.
-    private func placeOnlyKey() throws(BackupError) -> Bool {
-        guard try target.keyNames().isEmpty else { return false }
-        try target.write("keys/\(keyName)", key)
-        if try target.keyNames() == [keyName] { return true }
-        try target.remove("keys/\(keyName)")
-        return false
+    private func hasConfiguration() throws(BackupError) -> Bool { try target.read("config", limit: Self.fileBytes) != nil }
+
+    private func requireNoBackups() throws(BackupError) {
+        for folder in ["index", "snapshots"] {
+            guard try target.names(in: folder).contains(where: Names.isIdentifier) else { continue }
+            throw BackupError(.unfit, "it has backups whose key file is lost")
+        }
+    }
+
+    private func writeConfiguration() throws(BackupError) {
+        do { try target.write("config", configuration) } catch {
+            // After another error, the file may still arrive.
+            if error.kind == .targetFull, try !hasConfiguration() { try target.remove("keys/\(keyName)") }
+            throw error
+        }
     }
 }

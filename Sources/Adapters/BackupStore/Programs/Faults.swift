@@ -78,7 +78,7 @@ enum Faults {
         guard line.contains(retry) else { return nil }
         let error = error(in: line)
         // This is the first request of each command.
-        if error.kind == .unreachable { return line.hasPrefix("Stat(<config/") ? error : nil }
+        if [.unreachable, .noRepository].contains(error.kind) { return line.hasPrefix("Stat(<config/") ? error : nil }
         if error.kind == .damaged { return line.hasPrefix("Load(<data/") && isAbsence(error) ? error : nil }
         return [.targetFull, .wrongClock, .denied, .untrusted].contains(error.kind) ? error : nil
     }
