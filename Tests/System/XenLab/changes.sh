@@ -22,7 +22,7 @@ marked_starts() {
 # marked_begins MEBIBYTES
 marked_begins() {
   pool disk create $marked --size "$1M" --repository $home
-  machine $marked pvh cryptomgr.notests "disk = [\"$(path $marked),raw,xvda,w\"]"
+  machine $marked pvh "cryptomgr.notests xen_timer_slop=40000000" "disk = [\"$(path $marked),raw,xvda,w\"]"
   marked_starts
 }
 marked_ends() {
