@@ -72,9 +72,13 @@ struct BackupCommandTests {
         try scene.eventually("the target is idle") { try ovm("backup target delete nas --yes").status == 0 }
         #expect(try ovm("backup target create nas \(folder)/nas --existing", input: "a-wrong-key\n").isOneSentenceOfEach)
         // This is the command after an interruption: its sheet and the repository exist already.
-        let printed = sheet[try #require(sheet.range(of: "RECOVERY")).lowerBound...]
+        let printed = sheet.components(separatedBy: "\n").dropLast(2).joined(separator: "\n")
         try printed.write(toFile: "\(scene.folder)/out-sheet", atomically: true, encoding: .utf8)
         try output("backup target create nas \(folder)/nas --sheet \(scene.folder)/out-sheet")
+        // A refusal does not prove that no target has the key.
+        #expect(try ovm("backup target create nas \(folder)/nas --sheet \(scene.folder)/out-kept").status == 1)
+        #expect(FileManager.default.fileExists(atPath: "\(scene.folder)/out-kept"))
+        #expect(try ovm("backup target create nas \(folder)/nas").output.contains(#/Key: +\S+/#))
         #expect(try backups(of: "shop") == [last])
     }
 }

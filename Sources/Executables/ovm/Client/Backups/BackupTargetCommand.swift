@@ -128,23 +128,18 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.hostKeys = given.hostKeys
             (request.compress, request.create) = (given.compress, known == nil || create)
             let text = RecoverySheet.text(name: name, address: address, key: request.key)
-            // The key must be safe before any backup depends on it.
-            let isWritten = request.key == former
-            if let sheet, !isWritten { try Self.write(text, to: sheet) }
-            let unsaved = sheet == nil && known == nil ? text : ""
+            // The key must be safe before the request, because the command may be interrupted. The sheet also stays after a refusal:
+            // another try may have added the target with its key.
+            if let sheet, request.key != former { try Self.write(text, to: sheet) }
             try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
-                let target: BackupTargetDocument
-                do throws(ClientError) { target = try await client.call(BackupAPI.addBackupTarget, body: request) } catch {
-                    // Without a refusal, a server may have prepared the target with this key.
-                    if error.exitCode != 1 { Console.note(unsaved) } else if let sheet, !isWritten { unlink(sheet) }
-                    throw error
+                if sheet == nil, known == nil {
+                    if options.answer.output == .table { try Console.write(text + "\n") } else { Console.note(text) }
                 }
+                let target = try await client.call(BackupAPI.addBackupTarget, body: request)
                 let lock = target.objectLockDays.map { " Its bucket locks each object for \(QuantityText.count($0, "day"))." } ?? ""
                 let advice = sheet.map { " Store the recovery sheet \($0) outside the pool." } ?? ""
                 Console.warn(target.warnings?.map(\.whole))
                 try console.confirm(target, "The backup target \(target.name) was added.\(lock)\(advice)")
-                guard !unsaved.isEmpty else { return }
-                if options.answer.output == .table { try Console.write("\n" + unsaved) } else { Console.note(unsaved) }
             }
         }
 
