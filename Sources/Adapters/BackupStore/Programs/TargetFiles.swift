@@ -7,7 +7,7 @@ protocol TargetFiles {
     /// Nobody sees a part of the content.
     func write(_ name: String, _ bytes: [UInt8]) throws(BackupError)
     func remove(_ name: String) throws(BackupError)
-    /// Creates the target with these folders in it. What exists stays as it is.
+    /// Creates the target with these folders in it. Existing files stay.
     func create(folders: [String]) throws(BackupError)
     /// The names in a folder that exists. It is only for folders with a few files.
     func names(in name: String) throws(BackupError) -> [String]
