@@ -33,14 +33,22 @@ struct NewRepository {
     /// - Throws: `unfit` if the target has a key file or backups, but no `config`. These files stay.
     func publish() throws(BackupError) -> Bool {
         try target.create(folders: Self.folders)
-        let deadline = ContinuousClock.now + call.settings.answerLimit
+        var keys: [String] = []
+        var changedAt = ContinuousClock.now
         var mayTry = true
         while try !hasConfiguration() {
-            if mayTry, try target.keyNames().isEmpty {
+            // Another creation is alive while the key files change, also on a slow target.
+            let former = keys
+            keys = try target.keyNames()
+            if keys != former { changedAt = .now }
+            guard changedAt.duration(to: .now) < call.settings.answerLimit else {
+                throw BackupError(.unfit, "it has a key but no file config: a creation was interrupted, or that file is lost")
+            }
+            if mayTry, keys.isEmpty {
                 try requireNoBackups()
                 // Of two servers that write a key and then look, at least one sees the other.
                 try target.write("keys/\(keyName)", key)
-                let keys = try target.keyNames()
+                keys = try target.keyNames()
                 if keys == [keyName] {
                     try writeConfiguration()
                     return true
@@ -48,9 +56,6 @@ struct NewRepository {
                 try target.remove("keys/\(keyName)")
                 // Both may take their keys back. Only one tries again, so they do not meet twice.
                 mayTry = keys.min() == keyName
-            }
-            guard ContinuousClock.now < deadline else {
-                throw BackupError(.unfit, "it has a key but no file config: a creation was interrupted, or that file is lost")
             }
             poll(nil, 0, 500)
         }
