@@ -24,8 +24,11 @@ struct StrictRequestTests {
     func findsInnerKeys() throws {
         let text = #"{"disks":[{"size":1},{"sise":2,"note":null}],"labels":{"a":{"b":1}},"mane":"x"}"#
 
-        #expect(try unknownKeys(text) == ["disks.1.sise", "mane"])
+        #expect(try unknownKeys(text) == ["disks.1.note", "disks.1.sise", "mane"])
     }
+
+    @Test("null means absent only for a known key")
+    func findsKeyWithNull() throws { #expect(try unknownKeys(#"{"disks":null,"lables":null}"#) == ["lables"]) }
 
     @Test("a repeated key is refused")
     func refusesRepeatedKey() throws { #expect(try fault(#"{"name":"a","name":"b"}"#) == .repeatedKey("name")) }

@@ -34,7 +34,7 @@ package enum APIJSON {
         try JSONTreeDecoder(try data.withUnsafeBytes { try JSONParser.parse($0) }).decode(type)
     }
 
-    /// Decodes a request, and lists the keys that its document does not have. Keys with null are not listed.
+    /// Decodes a request, and lists the keys that its document does not have.
     ///
     /// - Returns: the document, and the paths of the keys in sorted order, such as `disks.0.size`.
     /// - Throws: `DecodingError`. Its `underlyingError` may be a `Fault`.

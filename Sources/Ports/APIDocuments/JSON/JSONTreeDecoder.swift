@@ -14,7 +14,7 @@ struct JSONTreeDecoder: Decoder, SingleValueDecodingContainer {
             return keys
         }
 
-        /// The paths of the keys that were not read and have a value.
+        /// The paths of the keys that were not read.
         func unread(in value: JSONValue) -> [String] {
             guard let inner else { return [] }
             let members: [(key: String, value: JSONValue)] =
@@ -23,7 +23,7 @@ struct JSONTreeDecoder: Decoder, SingleValueDecodingContainer {
                 case .list(let elements): elements.enumerated().map { (String($0.offset), $0.element) }
                 default: []
                 }
-            return members.flatMap { key, value in inner[key]?.unread(in: value).map { "\(key).\($0)" } ?? (value == .null ? [] : [key]) }
+            return members.flatMap { key, value in inner[key]?.unread(in: value).map { "\(key).\($0)" } ?? [key] }
         }
     }
 
