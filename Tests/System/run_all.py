@@ -28,7 +28,7 @@ PROGRESS = LOGS / "progress.json"
 # With one of these variables, a suite does something else than its line of the page says.
 VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVERS", "PROFILE", "SHORT", "ROUNDS", "RESTRICTED", "EXAMPLES",
               "CROWDS", "MIGRATIONS", "OTHERS", "MEBIBYTES", "BOUND", "PYTEST_ADDOPTS", "OVM_TESTS", "OVM_PAGES", "OVM_HOSTILE_INPUTS",
-              "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI"]
+              "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "KINDS", "RELEASE", "MEASURE"]
 PASSED = "passed"
 HEAD = """# What was tested
 
