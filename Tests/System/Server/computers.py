@@ -143,7 +143,10 @@ class Client:
         return run(self.program, *arguments, f"--pool={self.file}")
 
     def await_guest(self, machine):
-        until("the guest", lambda: "GUEST count=" in self("vm", "console", machine, "--log"), pause=15)
+        until("the guest", lambda: self.has_booted(machine), pause=15)
+
+    def has_booted(self, machine):
+        return "GUEST count=" in self("vm", "console", machine, "--log")
 
     def import_template(self, image, repository):
         self("template", "import", image, "--name=tiny", "--type=pvh", f"--repository={repository}")
@@ -173,6 +176,13 @@ class ForwardedClient(Client):
         if answer.status >= 300:
             raise Failure(f"{method} {path} has the status {answer.status}: {text}")
         return json.loads(text or "{}")
+
+    def has_booted(self, machine):
+        """No command follows the tasks, so this check reports their failure. `until` does not repeat after a RuntimeError."""
+        for task in self.request("GET", "/v1/tasks", None)["tasks"]:
+            if task["target"] == machine and task["status"] == "failed":
+                raise RuntimeError(f"The task {task['kind']} of {machine} has failed. {task.get('cause', '')}")
+        return super().has_booted(machine)
 
     def await_ready(self, path):
         until(path, lambda: self.request("GET", path, None)["status"] in ("ready", "failed"))
