@@ -30,6 +30,8 @@ VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVE
               "CROWDS", "MIGRATIONS", "OTHERS", "MEBIBYTES", "BOUND", "PYTEST_ADDOPTS", "OVM_TESTS", "OVM_PAGES", "OVM_HOSTILE_INPUTS",
               "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "KINDS", "RELEASE", "MEASURE"]
 PASSED = "passed"
+# The files that make the program, its packages and the ISO file, as paths for git.
+PROGRAM = ["Sources", "Deploy", "Package.swift", "Makefile", ":!*.md", ":!Deploy/install-packages.sh"]
 HEAD = """# What was tested
 
 `make test-all` writes this page. Each line is the last run of one suite. A `+` after the commit means that some files differed from it, at
@@ -37,6 +39,8 @@ the start or at the end of the run. The time is in minutes and seconds, without 
 
 No suite uses real hardware. "On Xen" means real Xen 4.17 in emulated servers, unless the line names another release.
 The [limits](limits.md#what-no-suite-tries) name what no suite tries.
+
+{summary}
 
 | suite | what it proves | commit | result | time |
 |---|---|---|---|---|
@@ -71,6 +75,24 @@ def remaining(suites, digest):
     return [name for name in suites if name not in results] + [name for name in suites if results.get(name, PASSED) != PASSED]
 
 
+def proves_present_program(row):
+    """Whether the row "COMMIT | RESULT | TIME" of the page has passed, and no later commit has changed the program."""
+    commit, result, _ = row.split(" | ")
+    if result != PASSED:
+        return False
+    # git fails for a commit that it does not know, and so for one with a `+`.
+    return subprocess.run(["git", "diff", "--quiet", commit, "HEAD", "--", *PROGRAM], cwd=ROOT, capture_output=True).returncode == 0
+
+
+def summary(rows):
+    """A release takes longer than one run, and may use several computers. So the page itself names the suites that are left."""
+    commit = git("log", "-1", "--format=%H", "--", *PROGRAM)[:8]
+    left = [name for name, row in rows.items() if not proves_present_program(row)]
+    text = (f"**{len(rows) - len(left)} of {len(rows)} suites have passed with the program of {commit}.** "
+            "A commit that changes only tests or documents has the same program.")
+    return text + (f" This command runs the others:\n\n    make test-all SUITES='{' '.join(left)}'" if left else "")
+
+
 def replace(path, text):
     draft = LOGS / "draft"
     draft.write_text(text)
@@ -101,8 +123,9 @@ def record(name, digest, commit, result, seconds):
         suites = read_suites()
         rows = dict(re.findall(r"(?m)^\| `([\w-]+)` \| [^|]* \| (.*) \|$", PAGE.read_text() if PAGE.exists() else ""))
         rows[name] = f"{commit} | {result if result == PASSED else f'**{result}**'} | {clock(seconds)}"
-        lines = [f"| `{each}` | {suite['proves']} | {rows.get(each, '- | **never run** | -')} |\n" for each, suite in suites.items()]
-        replace(PAGE, HEAD + "".join(lines))
+        rows = {each: rows.get(each, "- | **never run** | -") for each in suites}
+        lines = [f"| `{each}` | {suites[each]['proves']} | {row} |\n" for each, row in rows.items()]
+        replace(PAGE, HEAD.format(summary=summary(rows)) + "".join(lines))
         replace(PROGRESS, json.dumps(read_progress() | {name: [digest, result]}))
 
 

@@ -26,8 +26,11 @@ class AllSuites(unittest.TestCase):
             shutil.copy(Path(__file__).parent / name, self.root / "Tests/System")
         (self.root / ".gitignore").write_text(".build\n__pycache__\n")
         (self.root / "Makefile").write_text("good:\nbroken:\n\tfalse\n")
-        subprocess.run("git init -q && git -c user.name=a -c user.email=a@example.org commit -q --allow-empty -m a", shell=True,
-                       cwd=self.root, check=True)
+        subprocess.run(["git", "init", "-q"], cwd=self.root, check=True)
+        self.commit()
+
+    def commit(self):
+        subprocess.run("git add -A && git -c user.name=a -c user.email=a@example.org commit -q -m a", shell=True, cwd=self.root, check=True)
 
     def define(self, needs="good", **scripts):
         text = "".join(f"[{name}]\nproves = 'A fact.'\nminutes = 1\nneeds = ['{needs}']\nrun = '''echo {name} >>.build/ran\n{script}'''\n"
@@ -87,6 +90,26 @@ class AllSuites(unittest.TestCase):
         self.run_all()
         (self.root / "new.swift").unlink()
         self.assertEqual(self.run_all()[:2], (0, ["a"]))
+
+    def left_for_release(self):
+        return re.findall(r"SUITES='(.*)'", (self.root / "docs/reference/tested.md").read_text())
+
+    def test_the_page_names_the_suites_that_have_not_passed_with_the_program(self):
+        self.define(a="true", b="true", c="false", d="true")
+        self.commit()
+        self.run_all("a", "c")
+        self.assertEqual(self.left_for_release(), ["b c d"])
+
+        self.define(a="true", b="true", c="true", d="true")
+        self.commit()
+        self.run_all("b", "c", "d")
+        self.assertEqual(self.left_for_release(), [])
+
+        (self.root / "Package.swift").write_text("")
+        self.run_all("a")
+        self.commit()
+        self.run_all("b")
+        self.assertEqual(self.left_for_release(), ["a c d"])
 
 
 class OneSuite(unittest.TestCase):
