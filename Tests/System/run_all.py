@@ -28,7 +28,7 @@ PROGRESS = LOGS / "progress.json"
 # With one of these variables, a suite does something else than its line of the page says.
 VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVERS", "PROFILE", "SHORT", "ROUNDS", "RESTRICTED", "EXAMPLES",
               "CROWDS", "MIGRATIONS", "OTHERS", "MEBIBYTES", "BOUND", "PYTEST_ADDOPTS", "OVM_TESTS", "OVM_PAGES", "OVM_HOSTILE_INPUTS",
-              "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "KINDS", "RELEASE", "MEASURE"]
+              "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "RELEASE", "MEASURE"]
 PASSED = "passed"
 # The files that make the program, its packages and the ISO file, as paths for git.
 PROGRAM = ["Sources", "Deploy", "Package.swift", "Makefile", ":!*.md", ":!Deploy/install-packages.sh"]
