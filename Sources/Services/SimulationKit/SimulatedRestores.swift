@@ -36,11 +36,14 @@ struct RandomRestores {
         let paths = volumes.map { repository.place.path(of: $0.kind.file(named: $0.name, in: repository.place.kind)) }
         var needs = machine.requirements
         needs.disks = paths.map { MachineDisk($0, .write) }
+        // A real restore replaces the disks in the vm.cfg too.
+        let savedLine = machine.configuration.hasSuffix(PoolChecks.savedDiskLine) ? PoolChecks.savedDiskLine : ""
+        let restored = String(machine.configuration.dropLast(savedLine.count))
         switch random.below(4) {
         case 0:
             let change = ConfigurationChange(
-                basis: PoolState.digest(ofConfigurationOf: machine), configuration: machine.configuration, requirements: needs,
-                keepsDomain: false, hostSettings: [])
+                basis: PoolState.digest(ofConfigurationOf: machine), configuration: restored, requirements: needs, keepsDomain: false,
+                hostSettings: [])
             return .replace(.numbered(machine.id), change, volumes, keepsDisks: random.happens(300_000))
         case 1:
             let change = DeviceChange(
@@ -53,7 +56,7 @@ struct RandomRestores {
             guard let name = VirtualMachineName(choice == 2 ? "test\(count)" : "vm\(random.below(6))") else { return nil }
             needs.interfaces = []
             let definition = MachineDefinition(
-                name: name, uuid: random.identifier(), configuration: machine.configuration, requirements: needs, preferredServers: [],
+                name: name, uuid: random.identifier(), configuration: restored, requirements: needs, preferredServers: [],
                 autostart: AutostartSettings().changed(by: AutostartChange(isOn: false)), hostSettings: [], volumes: volumes,
                 protection: .off)
             guard choice == 3 else { return .test(.numbered(machine.id), definition, RestoreProbe()) }
@@ -88,7 +91,7 @@ struct RestoreChecks {
             guard let (job, disks) = known.removeValue(forKey: task), let machine = state.machines[job.machine] else { continue }
             if job.tested != nil { return "The test copy \(machine.name) was left." }
             guard case .replace = job.purpose, machine.requirements.disks != disks else { continue }
-            guard state.tasks[task]?.state == .done, job.volumes.allSatisfy({ state.volumes[$0]?.state == .ready }) else {
+            guard state.tasks[task]?.state == .done, job.volumes.allSatisfy({ state.volumes[$0]?.state.isComplete == true }) else {
                 return "\(machine.name) has lost its disks to a restore that is not complete."
             }
         }
