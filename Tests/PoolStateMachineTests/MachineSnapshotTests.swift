@@ -114,6 +114,24 @@ struct MachineSnapshotTests {
         #expect(try scene.machine.requirements.disks == target.requirements.disks)
     }
 
+    @Test("nobody copies the first disk of a snapshot or a rollback that can still fail", arguments: [true, false])
+    func refusesUnfinishedOriginal(isRollback: Bool) throws {
+        var scene = try Scene()
+        let target = try scene.take("first")
+        let outcome = try isRollback ? scene.rollBack(to: target) : scene.begin("second")
+        let task = try scene.pool.scene.task(outcome)
+        let disk = try #require(scene.state.volumes.values.filter { $0.state == .making(task) }.map(\.id).min())
+        let copy = try StorageScene.volume("copy", .copy(of: .numbered(disk), size: nil))
+        _ = scene.pool.scene.report(task, .done(StorageFindings()))
+        #expect(scene.state.volumes[disk]?.state == .ready)
+
+        expectRefused(scene.pool.scene.apply(.createVolume(copy), by: PoolScene.root), .volumeStateForbids)
+
+        scene.finishJobs()
+        let later = scene.pool.scene.apply(.createVolume(copy), by: PoolScene.root)
+        _ = try scene.pool.scene.task(later)
+    }
+
     @Test("a snapshot with memory suspends no guest that could not be resumed")
     func needsResume() throws {
         var scene = try Scene()

@@ -75,6 +75,10 @@ extension VolumePlanner {
         }
         guard HostAccessReview(state).mayUse(volume, isWritten: false) else { throw Refused.notAllowed(principal, without: .manager) }
         try state.storage.requireReady(volume)
+        // A snapshot or rollback that fails deletes its volumes, and waits for no reader.
+        if let snapshot = state.snapshots.having(volume.id), snapshot.work != nil {
+            throw Refused(.volumeStateForbids, .volumeBusy(task: snapshot.id.task, kind: volume.kind, volume: volume.name))
+        }
         return volume
     }
 
