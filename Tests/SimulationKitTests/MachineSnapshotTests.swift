@@ -57,6 +57,24 @@ import Testing
         #expect(scene.state.snapshots.of(try scene.machine("web").id).count == (death == .agentIsKilled ? 1 : 0))
     }
 
+    @Test("a snapshot fails if somebody removes its second clone before the pool has recorded it")
+    func missesClone() throws {
+        let scene = try Self.scene()
+        let worker = try Self.begin(in: scene, steps: 5)
+        let work = try #require(worker.storageWork.values.first)
+        guard case .snapshot(let clones, _) = work.operation else {
+            Issue.record("\(work.operation) is no snapshot")
+            return
+        }
+        #expect(scene.storage.files[clones[1].place.path] != nil)
+
+        _ = scene.storage.delete(clones[1].place, trustsName: true)
+
+        Self.settle(scene)
+        #expect(scene.state.snapshots.of(try scene.machine("web").id).isEmpty)
+        #expect(scene.currentReport.violations == [])
+    }
+
     @Test("a machine that was suspended for a snapshot resumes after a kill, and twice more from the snapshot's memory")
     func restoresMemory() throws {
         let scene = try Self.scene()

@@ -167,4 +167,20 @@ struct OwnershipTests {
 
         #expect(try [world.text(of: "a2"), world.text(of: "b2")] == ["later", "later"])
     }
+
+    @Test("a clone that has disappeared is not made again from a later moment", arguments: RepositoryKind.allCases)
+    func missesClone(kind: RepositoryKind) async throws {
+        let world = try await EngineWorld(kind)
+        for name in ["a", "b"] { try world.plant(name) }
+        var clones = [(UInt64(2), "a"), (3, "b")].map { number, name in
+            VolumeClone(world.volume("\(name)2", number: number), of: world.volume(name), size: Mebibytes(4), isInUse: false)
+        }
+        #expect(await world.perform(.snapshot(clones), 5, 1).cause == nil)
+        clones[1].wasMade = true
+        #expect(await world.perform(.snapshot([clones[1]]), 5, 2).cause == nil)
+
+        #expect(await world.perform(.delete(clones[1].place), 6, 1).cause == nil)
+
+        #expect(await world.perform(.snapshot([clones[1]]), 5, 3).cause != nil)
+    }
 }

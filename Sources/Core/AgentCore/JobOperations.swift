@@ -21,7 +21,10 @@ struct JobOperations {
         let machine = snapshot.flatMap { state.machines[$0.machine] }
         if job.isSnapshot, clone(in: job.subject) != nil {
             let freezes = snapshot?.work?.freezes == true && machine?.placement?.domain == .running
-            return .snapshot(([job.subject] + job.nextSubjects).compactMap(clone), freezing: freezes ? machine?.uuid : nil)
+            let wasMade = hasMadeClones(job)
+            var clones = ([job.subject] + job.nextSubjects).compactMap(clone)
+            for index in clones.indices { clones[index].wasMade = wasMade }
+            return .snapshot(clones, freezing: freezes ? machine?.uuid : nil)
         }
         var memory: SavedStateLocation?
         if let savedState = snapshot?.savedStateOfJob, let machine, let pool = state.pool {
@@ -70,6 +73,16 @@ struct JobOperations {
             operation.isLimited = state.accounts[account]?.role != .administrator
         }
         return operation
+    }
+
+    /// Whether the first step of a snapshot or an export has ended. It makes all clones. For other jobs, the state does not tell.
+    private func hasMadeClones(_ job: StorageJob) -> Bool {
+        guard case .make(let present, _) = job.subject else { return false }
+        if let first = state.snapshots[working: job.id]?.disks.first { return first.volume != present }
+        for case .make(_, .exported(let recipe)) in job.nextSubjects {
+            if let first = recipe.disks.first { return first.volume != present }
+        }
+        return false
     }
 
     /// Nil unless the step copies a disk that is in use, or one that the storage can clone.

@@ -82,6 +82,8 @@ package struct VolumeClone: Hashable, Sendable {
     package let size: Mebibytes
     /// Whether a machine on this server writes to the original.
     package let isInUse: Bool
+    /// Whether an earlier step of the job has made the clone. If it is gone, the step fails: a new clone would show a later moment.
+    package var wasMade = false
 
     package init(_ place: VolumePlace, of original: VolumePlace, size: Mebibytes, isInUse: Bool) {
         self.place = place

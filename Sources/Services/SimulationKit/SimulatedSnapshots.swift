@@ -61,6 +61,7 @@ final class SimulatedSnapshots {
     {
         if work.steps == 0 {
             if let result = pool.storage.begin(clones[0].place, as: attempt, forgets: false) { return result }
+            if clones[0].wasMade { return .failed(cause: .foreign("The copy has disappeared.")) }
             undo(clones, attempt)
             return nil
         }

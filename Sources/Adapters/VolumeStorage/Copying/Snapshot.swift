@@ -27,6 +27,10 @@ struct Snapshot: Sendable {
     /// - Returns: the findings about the first clone.
     func take(freezing machine: UniqueIdentifier?, _ stop: StopSign) throws(StorageStop) -> StorageFindings {
         if let findings = try clones[0].engine.begin(clones[0].clone.place, as: attempt) { return findings }
+        guard !clones[0].clone.wasMade else {
+            throw .other(
+                "The copy \(clones[0].clone.place.path) has disappeared. Check the repository (`ovm storage check`), then try again.")
+        }
         do throws(StorageStop) {
             for (clone, engine) in clones.dropFirst() where try engine.begin(clone.place, as: attempt) != nil {
                 _ = try engine.delete(clone.place, as: attempt)
