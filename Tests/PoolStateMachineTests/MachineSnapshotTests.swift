@@ -132,6 +132,21 @@ struct MachineSnapshotTests {
         _ = try scene.pool.scene.task(later)
     }
 
+    @Test("the first disk of a snapshot that has failed is no original, and nobody has to wait for it")
+    func refusesFailedOriginal() throws {
+        var scene = try Scene()
+        let outcome = try scene.begin("first")
+        let task = try scene.pool.scene.task(outcome)
+        let disk = try #require(scene.snapshots.first?.disks.first?.volume)
+        _ = scene.pool.scene.report(task, .done(StorageFindings()))
+        _ = scene.pool.scene.report(task, .failed(cause: .foreign("The storage is full.")))
+        #expect(scene.snapshots.first?.work?.stage == .failed)
+
+        let copy = try StorageScene.volume("copy", .copy(of: .numbered(disk), size: nil))
+
+        expectRefused(scene.pool.scene.apply(.createVolume(copy), by: PoolScene.root), .volumeNotFound)
+    }
+
     @Test("a snapshot with memory suspends no guest that could not be resumed")
     func needsResume() throws {
         var scene = try Scene()

@@ -76,7 +76,8 @@ extension VolumePlanner {
         guard HostAccessReview(state).mayUse(volume, isWritten: false) else { throw Refused.notAllowed(principal, without: .manager) }
         try state.storage.requireReady(volume)
         // A snapshot or rollback that fails deletes its volumes, and waits for no reader.
-        if let snapshot = state.snapshots.having(volume.id), snapshot.work != nil {
+        if let snapshot = state.snapshots.having(volume.id), let work = snapshot.work {
+            guard work.stage != .failed else { throw Refused.notFound(reference) }
             throw Refused(.volumeStateForbids, .volumeBusy(task: snapshot.id.task, kind: volume.kind, volume: volume.name))
         }
         return volume
