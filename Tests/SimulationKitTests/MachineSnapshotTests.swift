@@ -6,6 +6,7 @@ import Testing
 
 @Suite("Snapshots of machines while servers die") struct MachineSnapshotTests {
     enum Death: CaseIterable { case agentIsKilled, serverBoots }
+    enum Copy: CaseIterable { case snapshot, export, template }
 
     /// A pool in which the machine `web` runs with two disks.
     private static func scene() throws -> PoolSimulation {
@@ -31,6 +32,10 @@ import Testing
         var definition = SnapshotDefinition(name: RandomSnapshots.name("first"))
         (definition.hasMemory, definition.freezes) = (withMemory, !withMemory)
         try request(.create(definition), in: scene)
+        return try worker(in: scene, steps: steps)
+    }
+
+    private static func worker(in scene: PoolSimulation, steps: Int) throws -> SimulatedServer {
         for _ in 0..<60_000 {
             if let worker = scene.serversInOrder.first(where: { $0.storageWork.values.contains { $0.steps >= steps } }) { return worker }
             scene.advance(milliseconds: 1)
@@ -57,11 +62,34 @@ import Testing
         #expect(scene.state.snapshots.of(try scene.machine("web").id).count == (death == .agentIsKilled ? 1 : 0))
     }
 
-    @Test("a snapshot fails if somebody removes its second clone before the pool has recorded it")
-    func missesClone() throws {
+    private static func command(for copy: Copy, in scene: PoolSimulation) throws -> PoolCommand {
+        let machine = try scene.machine("web")
+        let disks = scene.state.volumes(of: machine)
+        switch copy {
+        case .snapshot:
+            return .machine(.numbered(machine.id), .snapshot(.create(SnapshotDefinition(name: RandomSnapshots.name("first")))))
+        case .export:
+            let exported = disks.enumerated().map { ExportedDisk(device: "xvd\($0)", volume: $1.id) }
+            return .machine(.numbered(machine.id), .export(ExportRequest(.ova, disks: exported, to: .numbered(disks[0].repository))))
+        case .template:
+            let volumes = try disks.map { disk in
+                VolumeDefinition(
+                    name: try #require(VolumeName("copy\(disk.id)")), kind: .templateDisk, repository: .numbered(disk.repository),
+                    origin: .copy(of: .numbered(disk.id), size: nil))
+            }
+            var random = SplitMix64(seed: 1)
+            let plain = RandomCommands.definition("template", memory: Mebibytes(1_024), &random)
+            return .createTemplate(
+                TemplateDefinition(
+                    name: plain.name, configuration: "", requirements: plain.requirements, volumes: volumes, hostSettings: []))
+        }
+    }
+
+    @Test("a task fails if somebody removes its second clone before the pool has recorded it", arguments: Copy.allCases)
+    func missesClone(copy: Copy) throws {
         let scene = try Self.scene()
-        let worker = try Self.begin(in: scene, steps: 5)
-        let work = try #require(worker.storageWork.values.first)
+        scene.submit(try Self.command(for: copy, in: scene), to: try scene.theMaster())
+        let (attempt, work) = try #require(try Self.worker(in: scene, steps: 5).storageWork.first)
         guard case .snapshot(let clones, _) = work.operation else {
             Issue.record("\(work.operation) is no snapshot")
             return
@@ -71,6 +99,7 @@ import Testing
         _ = scene.storage.delete(clones[1].place, trustsName: true)
 
         Self.settle(scene)
+        #expect(scene.state.tasks[attempt.job]?.state == .failed)
         #expect(scene.state.snapshots.of(try scene.machine("web").id).isEmpty)
         #expect(scene.currentReport.violations == [])
     }

@@ -50,6 +50,7 @@ struct StorageRoundTripTests {
         let owners = ObjectOwners(owner: AccountID(4), group: GroupID(2))
         let name = try #require(VirtualMachineName("gone"))
         parts.storage.volumes[0].wasMadeEmpty = true
+        parts.storage.jobs[0].clones = [VolumeID(2), VolumeID(1)]
         parts.storage.volumes[0].formerRepositories = [RepositoryID(7), RepositoryID(2)]
         parts.storage.volumes[0].formerUse = FormerUse(machine: VirtualMachineID(9), name: name, owners: owners)
         let turn = DiskTurn(machine: VirtualMachineID(9), epoch: PlacementEpoch(4), server: ServerID(1))

@@ -227,7 +227,7 @@ extension WireStorageJobState {
         if let known = job.server { server = known.number }
         attempt = Int64(job.attempt)
         isCancelled = job.isCancelled
-        isSnapshot = job.isSnapshot
+        clones = job.clones.map(\.number)
         isImport = job.isImport
         if let known = job.onlyServer { onlyServer = known.number }
         if let known = job.failure { failure = WireMessage(known) }
@@ -242,7 +242,7 @@ extension WireStorageJobState {
             attempt: try WireField.amount(attempt, "storage_job.attempt"), isCancelled: isCancelled,
             onlyServer: hasOnlyServer ? try WireField.server(onlyServer, "storage_job.only_server") : nil,
             failure: hasFailure ? try failure.model() : nil)
-        job.isSnapshot = isSnapshot
+        job.clones = clones.map { VolumeID($0) }
         job.isImport = isImport
         return job
     }

@@ -19,11 +19,11 @@ struct JobOperations {
     func operation(of job: StorageJob) -> StorageOperation? {
         let snapshot = state.snapshots[working: job.id]
         let machine = snapshot.flatMap { state.machines[$0.machine] }
-        if job.isSnapshot, clone(in: job.subject) != nil {
+        if case .make(let volume, _) = job.subject, job.clones.contains(volume) {
             let freezes = snapshot?.work?.freezes == true && machine?.placement?.domain == .running
-            let wasMade = hasMadeClones(job)
-            var clones = ([job.subject] + job.nextSubjects).compactMap(clone)
-            for index in clones.indices { clones[index].wasMade = wasMade }
+            guard clone(in: job.subject, of: job) != nil else { return nil }
+            var clones = ([job.subject] + job.nextSubjects).compactMap { clone(in: $0, of: job) }
+            for index in clones.indices { clones[index].wasMade = volume != job.clones.first }
             return .snapshot(clones, freezing: freezes ? machine?.uuid : nil)
         }
         var memory: SavedStateLocation?
@@ -75,29 +75,12 @@ struct JobOperations {
         return operation
     }
 
-    /// Whether the first step of a snapshot or an export has ended. It makes all clones. For other jobs, the state does not tell.
-    private func hasMadeClones(_ job: StorageJob) -> Bool {
-        guard case .make(let present, _) = job.subject else { return false }
-        if let first = state.snapshots[working: job.id]?.disks.first { return first.volume != present }
-        for case .make(_, .exported(let recipe)) in job.nextSubjects {
-            if let first = recipe.disks.first { return first.volume != present }
-        }
-        return false
-    }
-
-    /// Nil unless the step copies a disk that is in use, or one that the storage can clone.
-    private func clone(in step: StorageJobSubject) -> VolumeClone? {
-        guard case .make(let id, .copy(let reference, let size)) = step, let original = volume(reference), let place = place(of: id),
-            let from = self.place(of: original.id), place.repository == from.repository
+    /// Nil unless the step makes one of the job's clones. It does so also if the machine has stopped since the job began.
+    private func clone(in step: StorageJobSubject, of job: StorageJob) -> VolumeClone? {
+        guard case .make(let id, .copy(let reference, let size)) = step, job.clones.contains(id), let original = volume(reference),
+            let place = place(of: id), let from = self.place(of: original.id)
         else { return nil }
         let isInUse = PoolView(state, seenBy: .everything).isWritten(original.id)
-        // All disks of a snapshot or an export stay in one operation, also if the machine stops between two attempts.
-        guard
-            isInUse || [.snapshot, .export].contains(place.label.kind)
-                || state.repositories[original.repository].flatMap(state.space)?.canClone != false
-        else {
-            return nil
-        }
         return VolumeClone(place, of: from, size: max(size ?? original.size, original.size), isInUse: isInUse)
     }
 

@@ -16,8 +16,8 @@ package struct StorageJob: Hashable, Sendable {
     package let onlyServer: ServerID?
     /// The cause of the first step that failed. The task then fails when its last step has ended.
     package var failure: Message?
-    /// Whether it clones the disks of a running machine at once. The clones must show one moment.
-    package var isSnapshot = false
+    /// The new volumes that must show one moment, in the order of their steps. The step of the first one makes all of them.
+    package var clones: [VolumeID] = []
     /// Whether it makes the disks of a new machine or template from a package.
     package var isImport = false
 
@@ -34,6 +34,9 @@ package struct StorageJob: Hashable, Sendable {
         self.onlyServer = onlyServer
         self.failure = failure
     }
+
+    /// Whether it clones several disks at once, or a disk to which a guest writes.
+    package var isSnapshot: Bool { !clones.isEmpty }
 }
 
 /// The object that a job works on, with what happens to it. An origin names other volumes by their numbers, and has every size.

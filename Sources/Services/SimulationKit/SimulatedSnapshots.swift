@@ -79,7 +79,10 @@ final class SimulatedSnapshots {
         default:
             let position = clones.count + 3 - work.steps
             let result = pool.storage.publish(clones[position].place.path, as: attempt)
-            guard case .done(var findings) = result else { return result }
+            guard case .done(var findings) = result else {
+                undo(clones, attempt)
+                return result
+            }
             findings.isFrozen = isFreezing
             return position == 0 ? .done(findings) : nil
         }

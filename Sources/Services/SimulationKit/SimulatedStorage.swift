@@ -137,11 +137,10 @@ struct SimulatedStorageWork {
 }
 
 extension StorageOperation {
-    /// The place and the size of the new volume. Nil if the operation makes none.
+    /// The place and the size of the new volume. Nil if the operation makes none, or has a simulation of its own.
     var product: (place: VolumePlace, size: Mebibytes)? {
         switch self {
         case .create(let place, let size), .copy(let place, _, let size): (place, size)
-        case .snapshot(let clones, _): clones.first.map { ($0.place, $0.size) }
         case .receive(let place, _, let bytes, _, _): (place, Mebibytes(Int(bytes >> 20)))
         case .download(let place, _, _, _), .restore(let place, _): (place, Mebibytes(1))
         case .backup: nil
@@ -150,7 +149,7 @@ extension StorageOperation {
         case .restoreMemory: nil
         case .export(let place, let disks, _): (place, disks.reduce(.zero) { $0 + $1.size })
         case .importDisk(let place, _, let member, _): (place, member.size)
-        case .prepare, .takeOver, .emptyBin, .adopt, .resize, .delete, .move: nil
+        case .prepare, .takeOver, .emptyBin, .adopt, .resize, .delete, .move, .snapshot: nil
         }
     }
 }

@@ -76,7 +76,7 @@ struct StorageWorker {
     private func advance(_ work: SimulatedStorageWork, _ attempt: StorageAttempt, on server: SimulatedServer) -> StorageOperationResult? {
         if case .backup(let operation) = work.operation { return pool.backups.advance(operation, work, on: server) }
         switch work.operation {
-        case .snapshot(let clones, let machine) where clones.first?.place.label.kind == .snapshot:
+        case .snapshot(let clones, let machine):
             return pool.snapshots.advance(clones, isFreezing: machine != nil, work, attempt, on: server.id)
         case .keepMemory(_, let savedState) where work.steps == 1 && !pool.snapshots.hasSavedState(savedState, on: server):
             return .failed(cause: .foreign("The saved state is missing."))

@@ -11456,7 +11456,8 @@ nonisolated struct WireStorageJobState: Sendable {
   /// Clears the value of `failure`. Subsequent reads from it will return its default value.
   mutating func clearFailure() {self._failure = nil}
 
-  var isSnapshot: Bool = false
+  /// The new volumes that must show one moment.
+  var clones: [UInt64] = []
 
   var isImport: Bool = false
 
@@ -32507,7 +32508,7 @@ nonisolated extension WireStorageStep: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageJobState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}steps\0\u{1}server\0\u{1}attempt\0\u{3}is_cancelled\0\u{3}only_server\0\u{1}failure\0\u{3}is_snapshot\0\u{4}L\u{5}is_import\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}steps\0\u{1}server\0\u{1}attempt\0\u{3}is_cancelled\0\u{3}only_server\0\u{1}failure\0\u{2}\u{2}clones\0\u{4}K\u{5}is_import\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -32522,7 +32523,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isCancelled) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._onlyServer) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
-      case 8: try { try decoder.decodeSingularBoolField(value: &self.isSnapshot) }()
+      case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.clones) }()
       case 340: try { try decoder.decodeSingularBoolField(value: &self.isImport) }()
       default: break
       }
@@ -32555,8 +32556,8 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._failure {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
-    if self.isSnapshot != false {
-      try visitor.visitSingularBoolField(value: self.isSnapshot, fieldNumber: 8)
+    if !self.clones.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.clones, fieldNumber: 9)
     }
     if self.isImport != false {
       try visitor.visitSingularBoolField(value: self.isImport, fieldNumber: 340)
@@ -32572,7 +32573,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.isCancelled != rhs.isCancelled {return false}
     if lhs._onlyServer != rhs._onlyServer {return false}
     if lhs._failure != rhs._failure {return false}
-    if lhs.isSnapshot != rhs.isSnapshot {return false}
+    if lhs.clones != rhs.clones {return false}
     if lhs.isImport != rhs.isImport {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -55,7 +55,7 @@ enum SnapshotKeeper {
     private static func beginJob(_ steps: [StorageJobSubject], of snapshot: MachineSnapshot, isLive: Bool, _ state: inout PoolState) {
         guard let first = steps.first else { return }
         var job = StorageJob(id: snapshot.id.task, subject: first, nextSubjects: Array(steps.dropFirst()))
-        job.isSnapshot = isLive
+        if isLive { job.clones = snapshot.disks.map(\.volume) }
         state.storage.assign(job, state.surroundings, &state.context)
     }
 

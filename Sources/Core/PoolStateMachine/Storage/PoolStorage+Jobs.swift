@@ -21,8 +21,11 @@ extension PoolStorage {
                 id: context.newTask, kind: kind, subject: subject, subjectName: name, owners: owners, principal: context.principal,
                 startedAt: context.time, state: .waiting, cause: .empty, changedAt: context.index))
         var job = StorageJob(id: context.newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
-        job.isSnapshot = needsOneMoment(steps, pool)
-        if kind == .export { job.isSnapshot = true }
+        if kind == .export {
+            job.clones = steps.filter { $0.source != nil }.compactMap(\.volume)
+        } else if needsOneMoment(steps, pool) {
+            job.clones = copiesOfWrittenDisks(among: steps, pool).compactMap(\.volume)
+        }
         let readsPackage = steps.contains { if case .make(_, .imported) = $0 { true } else { false } }
         job.isImport = readsPackage && (kind == .createDisks || kind == .createTemplate)
         // A browser can send a file only to the server that has the page. That server has also received this command.
@@ -32,9 +35,13 @@ extension PoolStorage {
 
     /// Whether a guest must be held for these copies: it writes to several originals, or to one that the storage cannot clone.
     func needsOneMoment(_ steps: [StorageJobSubject], _ pool: StorageSurroundings) -> Bool {
-        let written = steps.filter { $0.source.flatMap(DiskUse(pool.machines, self).writer) != nil }
+        let written = copiesOfWrittenDisks(among: steps, pool)
         guard written.count == 1, case .make(_, .copy(.numbered(let original), _)) = written[0] else { return written.count > 1 }
         return !canClone(original, pool)
+    }
+
+    private func copiesOfWrittenDisks(among steps: [StorageJobSubject], _ pool: StorageSurroundings) -> [StorageJobSubject] {
+        steps.filter { $0.source.flatMap(DiskUse(pool.machines, self).writer) != nil }
     }
 
     private func canClone(_ original: VolumeID, _ pool: StorageSurroundings) -> Bool {
@@ -77,6 +84,9 @@ extension PoolStorage {
             let repository = volumes[volume].flatMap { repositories[$0.repository] }
             return JobNeeds(repositories: repository.map { [$0] } ?? [], onlyServer: nil, isPreparation: false, host: nil, isCleanup: true)
         case .make(let file, .exported(let recipe)): ids = ([file] + recipe.disks.map(\.volume)).compactMap { volumes[$0]?.repository }
+        case .make(let id, _) where job.clones.contains(id):
+            // The operation has all clones that are left.
+            ids = job.subjects.compactMap(\.volume).filter(job.clones.contains).compactMap { volumes[$0]?.repository }
         default: ids = [job.subject.volume, job.subject.source].compactMap { $0.flatMap { volumes[$0]?.repository } }
         }
         let host =

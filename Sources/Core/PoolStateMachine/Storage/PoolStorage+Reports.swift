@@ -86,7 +86,7 @@ extension PoolStorage {
         case (.make(let volume, .adopted), _), (.make(let volume, .restored), _):
             drop(volume, because: failure ?? .taskWasCancelled, pool, &context)
         case (.make(let volume, _), .failed): fail(volume, because: failure ?? .empty, pool, &context)
-        case (.make(let volume, _), .cancelled): dropUnlessUsed(volume, because: .taskWasCancelled, pool, &context)
+        case (.make(let volume, _), .cancelled): dropUnlessUsed(volume, of: job, because: .taskWasCancelled, pool, &context)
         case (.resize(let volume, let size), .done(let findings)): resized(volume, to: findings.size ?? size, &context)
         case (.resize(let volume, _), _): resized(volume, to: nil, &context)
         case (.delete(let volume), .done(let findings)): deleted(volume, isFileKept: findings.isFileKept, pool, &context)
@@ -100,7 +100,7 @@ extension PoolStorage {
         _ subject: StorageJobSubject, because job: StorageJob, _ pool: StorageSurroundings, _ context: inout ApplyContext
     ) {
         guard case .make(let volume, _) = subject else { return }
-        dropUnlessUsed(volume, because: .earlierStepFailed(task: job.id), pool, &context)
+        dropUnlessUsed(volume, of: job, because: .earlierStepFailed(task: job.id), pool, &context)
     }
 
     // MARK: Volumes
@@ -149,11 +149,13 @@ extension PoolStorage {
             .volumeBecameUnusable(kind: volume.kind, volume: volume.name, unfinished: isUnfinished, deletion: isDeletion, cause: cause))
     }
 
-    /// A machine or a template can have an incomplete volume. That one stays and shows its cause.
-    private mutating func dropUnlessUsed(_ id: VolumeID, because cause: Message, _ pool: StorageSurroundings, _ context: inout ApplyContext)
-    {
+    /// A machine or a template can have an incomplete volume. That one stays and shows its cause. So does a later clone of the job,
+    /// because it can have its file before its step.
+    private mutating func dropUnlessUsed(
+        _ id: VolumeID, of job: StorageJob, because cause: Message, _ pool: StorageSurroundings, _ context: inout ApplyContext
+    ) {
         guard let volume = volumes[id] else { return }
-        if user(of: volume, in: pool.machines) == nil {
+        if user(of: volume, in: pool.machines) == nil, !job.clones.dropFirst().contains(id) {
             drop(id, because: cause, pool, &context)
         } else {
             fail(id, because: cause, pool, &context)
