@@ -34,6 +34,32 @@ struct FolderTargetTests {
         #expect(try scene.shell("ls -A new/keys | wc -l") == "1")
     }
 
+    @Test("a creation succeeds although restic has met the key of the loser", arguments: [true, false])
+    func survivesLosingKey(isWinner: Bool) async throws {
+        let other = try Scene()
+        let new = BackupAccess(address: "\(other.folder)/new", key: Scene.key)
+        if !isWinner { _ = try await other.store.open(new, mayCreate: true) }
+        // The first restic that finds a config sees only the key of another repository.
+        let script = """
+            #!/bin/bash
+            PATH=/usr/bin:/bin
+            folder=\(other.folder)
+            if [ ! -e $folder/new/config ] || [ -e $folder/met ]; then exec \(Scene.restic) "$@"; fi
+            touch $folder/met
+            mv $folder/new/keys $folder/own
+            cp -r $folder/target/keys $folder/new/keys
+            trap 'rm -r $folder/new/keys; mv $folder/own $folder/new/keys' EXIT
+            \(Scene.restic) "$@"
+            """
+        try other.shell("cat > restic <<'END'\n\(script)\nEND\nchmod 755 restic")
+        let scene = try Scene { $0.restic = "\(other.folder)/restic" }
+
+        let opened = try await scene.store.open(new, mayCreate: true)
+
+        #expect(opened.isNew == isWinner)
+        #expect(try other.shell("ls met; ls new/keys | wc -l") == "met\n1")
+    }
+
     @Test("a target that has a key but no config gets no second key")
     func keepsLoneKey() async throws {
         let scene = try Scene { $0.answerLimit = .seconds(20) }

@@ -120,16 +120,30 @@ struct Restic {
     }
 
     func open(mayCreate: Bool) throws(BackupError) -> OpenedTarget {
-        struct Configuration: Decodable { let id: String }
-        let configuration: Configuration
-        do { configuration = try JSON.read(try output(["cat", "config", "--no-lock"], limit: 4_096)) } catch {
-            guard error.kind == .noRepository, mayCreate else { throw error }
-            if let folder { try Self.requireUnused(folder) }
-            let isNew = try NewRepository(for: self).publish()
-            var opened = try open(mayCreate: false)
-            opened.isNew = isNew
-            return opened
+        guard mayCreate else { return try open() }
+        do { return try openDuringCreation() } catch {
+            guard error.kind == .noRepository else { throw error }
         }
+        if let folder { try Self.requireUnused(folder) }
+        let isNew = try NewRepository(for: self).publish()
+        var opened = try openDuringCreation()
+        opened.isNew = isNew
+        return opened
+    }
+
+    /// The loser of two creations has its key file at the target for a moment. restic may choose that file, and then reports damage.
+    private func openDuringCreation() throws(BackupError) -> OpenedTarget {
+        do { return try open() } catch {
+            guard error.kind == .damaged else { throw error }
+        }
+        let began = ContinuousClock.now
+        while try files.keyNames().count > 1, began.duration(to: .now) < call.settings.answerLimit { poll(nil, 0, 500) }
+        return try open()
+    }
+
+    private func open() throws(BackupError) -> OpenedTarget {
+        struct Configuration: Decodable { let id: String }
+        let configuration: Configuration = try JSON.read(try output(["cat", "config", "--no-lock"], limit: 4_096))
         guard Names.isIdentifier(configuration.id) else { throw BackupError(.damaged, "the repository has no identity") }
         var opened = OpenedTarget(identity: configuration.id, isNew: false)
         opened.folder = folder.map { StorageRootReading.backupFolder(at: $0) }
