@@ -23,8 +23,15 @@ json.dump(json.load(open(sys.argv[1])) | {"token": json.load(sys.stdin)["results
 }
 path() { pool disk show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["path"])'; }
 # root_programs: prints the programs that run as root. The threads of the kernel have no program.
+# The first process in the sandbox of dnsmasq does not count. It only waits for its children, and dnsmasq itself counts.
 root_programs() {
-  in_dom0 'for status in $(grep -l "^Uid:.0[^0-9]" /proc/[0-9]*/status 2>/dev/null); do readlink ${status%status}exe || true; done' | sort -u
+  in_dom0 'for status in $(grep -l "^Uid:.0[^0-9]" /proc/[0-9]*/status 2>/dev/null); do
+    process=${status%/status}
+    program=$(readlink $process/exe) || continue
+    if [ $program = /usr/libexec/bwrap ] && grep -qs "^NSpid:.*[^0-9]1$" $status && tr "\\0" "\\n" < $process/cmdline | grep -qx /usr/sbin/dnsmasq
+    then continue; fi
+    echo $program
+  done' | sort -u
 }
 # Hotplug scripts and the agent's helpers end after some seconds.
 has_no_new_root() { until_true 120 '! root_programs | grep -vxFf "$work/programs"'; }
