@@ -17,6 +17,17 @@ struct AttackTests {
         server = try #require(pool.file.servers.first?.name)
         try scene.eventually("the restarted agent") { try run("vm stop --all --force --yes").status == 0 }
         try ovm("vm delete --all --yes")
+        // Until then, an adoption would offer the deleted machines.
+        try scene.eventually("the removal of the old descriptions") { machineDescriptions().isEmpty }
+    }
+
+    /// The agent writes and deletes these files in the background. So a file may be gone between the listing and the reading.
+    private func machineDescriptions() -> [(path: String, text: String)] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: "\(storage)/.ovm")) ?? []
+        return names.filter { $0.hasPrefix("machine-") }.compactMap { name in
+            let path = "\(storage)/.ovm/\(name)"
+            return (try? String(contentsOfFile: path, encoding: .utf8)).map { (path, $0) }
+        }
     }
 
     private func run(_ line: String, input: String? = nil) throws -> ProgramScene.Outcome {
@@ -72,9 +83,7 @@ struct AttackTests {
         try ovm("vm create web --memory 96M --disk 8M")
         var found: (path: String, text: String)?
         try scene.eventually("the description") {
-            let names = try FileManager.default.subpathsOfDirectory(atPath: storage).filter { $0.wholeMatch(of: /\.ovm\/[^.].*/) != nil }
-            let files = try names.map { ("\(storage)/\($0)", try String(contentsOfFile: "\(storage)/\($0)", encoding: .utf8)) }
-            found = files.first { $0.1.contains("memory = 96") }
+            found = machineDescriptions().first { $0.text.contains("memory = 96") }
             return found != nil
         }
         let (path, text) = try #require(found)
