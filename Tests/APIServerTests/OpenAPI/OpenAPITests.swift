@@ -81,6 +81,17 @@ struct OpenAPITests {
         #expect(path?["pattern"] as? String == ValueForm.mediumPath.pattern)
     }
 
+    @Test("the documented pattern matches exactly the names that an account can have")
+    func describesAccountNames() throws {
+        let form = try Regex(try #require(ValueForm.accountName.pattern))
+        var names = [""]
+
+        for _ in 1...5 {
+            names = names.flatMap { name in "a.+@".map { name + String($0) } }
+            #expect(names.filter { ($0.wholeMatch(of: form) != nil) != NameRule.acceptsAccount($0) } == [])
+        }
+    }
+
     @Test("the documented pattern matches all cursors, and the service can read them")
     func describesCursors() throws {
         let cursors = [

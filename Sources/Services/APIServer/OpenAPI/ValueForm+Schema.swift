@@ -32,7 +32,10 @@ extension ValueForm {
         case .newMachineName: like(.machineName, example: "web02")
         // 32 bytes in base64url without padding.
         case .secret: text(pattern: "^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$", example: String(repeating: "A", count: 43))
-        case .accountName: text(pattern: "^[A-Za-z0-9][A-Za-z0-9._+@-]{0,63}$", example: "anna")
+        // A usual name, or a mail address.
+        case .accountName:
+            text(
+                pattern: "^[A-Za-z0-9]([A-Za-z0-9._-]*|[A-Za-z0-9._+-]*@[A-Za-z0-9][A-Za-z0-9._-]*)$", length: 1...64, example: "anna")
         case .groupName: like(.serverName, example: "shop")
         case .newGroupName: like(.serverName, example: "billing")
         case .newPassword: text(length: PasswordRule.length, example: "correct horse battery")
