@@ -155,6 +155,12 @@ class TruthTests(unittest.TestCase):
     def test_a_freeze_needs_the_loss_of_both_ways(self):
         self.finds(["needless-freeze"], broken(10, 30, ALL, "storage-hangs"), frozen(20, 31))
 
+    def test_a_repository_that_is_back_renews_a_lease_only_after_an_agent_has_seen_it(self):
+        killed = broken(30, 30, ALL, "agent-killed")
+        self.finds([], broken(10, 30, ["alpha"], "main-lost"), killed, frozen(39, 40))
+        self.finds(["needless-freeze"], broken(10, 20, ["alpha"], "main-lost"), killed, frozen(39, 40))
+        self.finds(["needless-freeze"], broken(10, 30, ["alpha"], "storage-hangs"), killed, frozen(39, 40))
+
     def test_a_freeze_ends_with_its_cause_also_without_a_master(self):
         cause = broken(5, 100, ALL[1:], "agent-ended") + broken(10, 25, ALL, "storage-hangs")
         self.finds([], cause, frozen(20, 28))

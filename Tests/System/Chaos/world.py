@@ -14,6 +14,7 @@ SHORTEST_COMMON = 5 * SECOND
 # With these conditions an agent certainly reaches no other agent. With the doubtful ones it may.
 SILENT = ("power-off", "network-cut", "agent-killed", "agent-ended", "agent-stopped")
 DOUBTFUL = ("stalled", "deaf", "mute", "link-cut", "disk-slow", "disk-full", "old-directory")
+WITHOUT_AGENT = ("agent-killed", "agent-ended", "agent-stopped")
 WITHOUT_SLOTS = ("power-off", "slots-cut", "storage-hangs", "main-lost")
 
 
@@ -98,6 +99,9 @@ class World:
             elif event.get("kind") == "barred":
                 # Without unfinished writes, the holder lifts the bar at once.
                 self.barred[event["server"]].add(event["at"])
+        # An agent that is killed and started within one tick is away all the same.
+        for event in self.events["broken"]:
+            self.conditions[event["server"], event["condition"]].add(event["at"])
 
     def read_domains(self, history):
         living = {}
@@ -128,6 +132,12 @@ class World:
             pauses = spans(set(range(domain.start, domain.stop)) - domain.running)
             domain.frozen |= union(pause for pause in pauses if not self.barred[domain.server].isdisjoint(pause))
 
+    def unchecked(self, server):
+        """The times at which the repository of the slots was back, but no agent could tell the holder that it is the right one."""
+        wrong = prolong(self.during(server, "main-lost", "main-copied"), SECOND)
+        absences = spans(prolong(self.during(server, *WITHOUT_AGENT), RECONNECT))
+        return union(range(min(both), absence.stop) for absence in absences if (both := wrong.intersection(absence)))
+
     def conclude(self):
         """Where the world is unsure, each set errs in favour of the pool."""
         half = (len(self.servers) + 1) // 2
@@ -139,8 +149,9 @@ class World:
         masterless = self.without_majority | elections | self.anywhere("disk-slow", "disk-full")
         self.without_master = {server: troubled[server] | masterless for server in self.servers}
         without_slots = {server: self.during(server, *WITHOUT_SLOTS) for server in self.servers}
-        self.without_renewal = {server: self.without_master[server] & prolong(without_slots[server] | self.during(server, "main-copied"), SECOND)
-                                for server in self.servers}
+        without_beats = {server: prolong(without_slots[server] | self.during(server, "main-copied"), SECOND) | self.unchecked(server)
+                         for server in self.servers}
+        self.without_renewal = {server: self.without_master[server] & without_beats[server] for server in self.servers}
         self.stalled = {server: self.during(server, "stalled", "holder-stopped") for server in self.servers}
         silent = [self.during(server, *SILENT) for server in self.servers]
         common = spans(at_least(len(self.servers) // 2 + 1, silent)) + spans(set.intersection(*without_slots.values()))
