@@ -37,7 +37,7 @@ let package = Package(
         fuzz("VMConfigFileGrowthFuzz", of: ["VMConfigFile"]),
         fuzz("EditorFuzz", of: ["VMConfigFile"]),
         module("PoolModel", layer: "Core"),
-        part(of: "AgentPorts", layer: "Ports", ["VolumePort"], mayImport: ["PoolModel"]),
+        part(of: "AgentPorts", layer: "Ports", ["VolumePort", "StorageConnectionPort"], mayImport: ["PoolModel"]),
         part(
             of: "DiskImages", layer: "Adapters",
             [
