@@ -41,7 +41,8 @@ def publish(container, package):
     make_package(container.root / "root/tool.deb", "Package: tool\nVersion: 1")
     container.shell("dpkg --install stand-in.deb tool.deb; rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*; cp /srv/apt/*.gpg .")
     container.shell(r"sed -i '/^Package: ovm/,/^$/s/^Version: .*/Version: 0/' /var/lib/dpkg/status")
-    container.shell(page("Get ovm from a repository", URL="copy:/srv/apt", SUITE=SUITES[release]))
+    # With `copy:`, the apt of Debian 13 also refuses a changed package, but it does not say why.
+    container.shell(page("Get ovm from a repository", URL="file:/srv/apt", SUITE=SUITES[release]))
 
 
 def refusal(server, file, arguments):
