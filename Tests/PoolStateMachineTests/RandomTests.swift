@@ -5,8 +5,8 @@ import Testing
 
 @Suite("The pool keeps its promises for any log")
 struct RandomTests {
-    /// Some fixed seeds, and one that is new each time.
-    static let seeds: [UInt64] = Array(1...8) + [UInt64.random(in: .min ... .max)]
+    /// Some fixed seeds, and one that is new each time. With the long one, a protected guest crashes and restarts on its server.
+    static let seeds: [UInt64] = Array(1...8) + [5_574_571_865_419_554_374, UInt64.random(in: .min ... .max)]
 
     @Test("random commands never break an invariant", arguments: seeds)
     func holdsInvariants(seed: UInt64) throws {
@@ -106,7 +106,11 @@ struct RandomTests {
                 #expect(session == before.servers[target]?.session && now?.session == session, comment)
                 continue
             }
-            #expect(now == nil, comment)
+            if let now {
+                // A restart follows the report that the former domain is gone. It stays on the server, and has the next epoch.
+                #expect(now.domain == .notStarted(.restart) && now.server == placement.server && now.epoch == machine.epoch.next, comment)
+                #expect(isStopReport(entry.command), comment)
+            }
             let server = before.servers[placement.server]
             switch entry.command {
             case .observed(id, placement.server, let session, placement.epoch, .stopped):
@@ -121,6 +125,10 @@ struct RandomTests {
             default: Issue.record("a placement ended by another command: \(comment.rawValue)")
             }
         }
+    }
+
+    private func isStopReport(_ command: PoolCommand) -> Bool {
+        if case .observed(_, _, _, _, .stopped) = command { true } else { false }
     }
 
     /// Each change must give the object a new version, because callers depend on versions.
