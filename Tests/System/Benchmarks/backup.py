@@ -183,7 +183,8 @@ class Contest:
         run("cmp", path, self.pool.ask("GET", "/v1/vms/restored")["disks"][0]["path"])
         for name in "saved", "restored":
             self.ovm("vm", "delete", name, "--disks")
-        bench.wait("the deletion", lambda: not self.pool.ask("GET", "/v1/volumes")["volumes"])
+        # The pool of the demonstration has a template in another repository.
+        bench.wait("the deletion", lambda: all(one["repository"] != "bench" for one in self.pool.ask("GET", "/v1/volumes")["volumes"]))
         self.ovm("storage", "empty-bin", "bench")
         return [row(f"restore of {mebibytes / 1024:g} GiB", "s", own, "restic", other, most=1)]
 
