@@ -16,8 +16,12 @@ export SPARE=1024 TOOLS=1 MEMORY=1280 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 disk() { pool disk show "$1" -o json | python3 -c 'import json, sys; d = json.load(sys.stdin); sys.exit(1) if "errors" in d else print(d.get(sys.argv[1], ""))' "$2"; }
 mirrors() { in_dom0 "-$1" "until_true $PATIENCE 'dmsetup table | grep -q mirror'"; }
 # slowly on|off: lets the kernel of server 1 copy for a hundredth of the time.
+# The kernel does not slow down the first 20 ms, and a fast computer copies the whole disk in that time. Small pieces make the copy longer.
 slowly() {
-  in_dom0 -1 "modprobe dm-mirror; echo $([ "$1" = on ] && echo 1 || echo 100) > /sys/module/dm_mirror/parameters/raid1_resync_throttle"
+  local percent=100 kibibytes=512
+  [ "$1" = off ] || percent=1 kibibytes=16
+  in_dom0 -1 "modprobe dm-mirror; echo $percent > /sys/module/dm_mirror/parameters/raid1_resync_throttle
+    echo $kibibytes > /sys/module/dm_mod/parameters/kcopyd_subjob_size_kb"
 }
 
 # is_right REPOSITORY: the guest writes on, its disk is in this repository with each block, and nothing of the move is left.
