@@ -110,6 +110,7 @@ struct RandomTests {
                 // A restart follows the report that the former domain is gone. It stays on the server, and has the next epoch.
                 #expect(now.domain == .notStarted(.restart) && now.server == placement.server && now.epoch == machine.epoch.next, comment)
                 #expect(isStopReport(entry.command), comment)
+                if case .stop? = placement.order?.action { Issue.record("a restart overruled a stop: \(comment.rawValue)") }
             }
             let server = before.servers[placement.server]
             switch entry.command {
