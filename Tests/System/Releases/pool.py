@@ -177,6 +177,7 @@ def write(pool, release):
     pool.bootstrap()
     with pool.running():
         fill(pool)
+        wait("a file with the usage history", lambda: any(pool.data.glob("usage/*")))
     run("tar", "--create", "--xz", "--sparse", "--exclude=*.key", "--exclude=data/backup/cache", "--file", f"{release}/pool.tar.xz",
         "data", "data.runs", "main", "target")
     (release / "values.json").write_text(json.dumps(observe(pool, release), indent=0, sort_keys=True) + "\n")
@@ -194,6 +195,13 @@ def compare(pool, release):
     print(f"{release.name}: {len(kept)} values are the same.")
 
 
+def hide_machine_id():
+    """The pool binds its server to the simulated mainboard, whose UUID comes from this file. The fixture must open on every computer."""
+    if Path("/etc/machine-id").exists():
+        Path("/run/machine-id").touch()
+        run("mount", "--bind", "/run/machine-id", "/etc/machine-id")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=os.path.abspath)
@@ -202,6 +210,7 @@ def main():
     enter_namespaces()
     for folder in "/run", str(SITE.parent):
         run("mount", "-t", "tmpfs", "-o", "size=4g,mode=755", "files", folder)
+    hide_machine_id()
     run("ip", "link", "set", "dev", "lo", "up")
     Path("/run/log").touch()
     pool = Pool(options.program)
