@@ -86,7 +86,8 @@ ceph-osd -i 0 --mkfs --no-mon-config --osd-uuid "$fsid" &>> log
     echo "osd create $fsid"
     printf 'osd pool create %s 1\n' "${pools[@]}"
 } | timeout 120 ceph &>> log
-ceph-osd -i 0 -f &>> log &
+# The OSD of Debian 13 looks for its classes under a relative path. Without them, it creates no image.
+env --chdir=/ ceph-osd -i 0 -f &>> log &
 timeout 120 rbd pool init "${pools[0]}" &>> log
 touch ready
 echo ready

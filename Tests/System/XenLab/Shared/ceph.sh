@@ -48,7 +48,8 @@ CONFIGURATION
   ceph osd pool create vms 4
   timeout $PATIENCE rbd pool init vms
 }
-storage_start() { daemon storage ceph-osd -f -i 0; }
+# The OSD of Debian 13 looks for its classes under a relative path.
+storage_start() { daemon storage env --chdir=/ ceph-osd -f -i 0; }
 storage_digest() { rados -p vms ls --all | sort; }
 storage_read() { timeout $PATIENCE rbd export --no-progress "vms/${1##*/}" -; }
 storage_scan() { echo "Ceph has no scan"; }
