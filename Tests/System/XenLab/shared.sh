@@ -255,6 +255,7 @@ part_adoption() {
     on_both forgets
     rm -rf "$work"/{witness*,"done a first backup"} "$SHARE/target"
     all_boot
+    on_both trace
     found'
   needs "a new pool takes the storage over" 'fails adds; adds --take-over; until_true $PATIENCE "is_seen vms 1"'
   needs "a server that joins connects it" '
@@ -292,7 +293,7 @@ for part in $all_parts; do
     is_ready=1
   fi
   # A power cut ends the record of the programs.
-  case $part in lock | late | unrecorded | power) attempt part_secrets ;; esac
+  case $part in lock | late | unrecorded | power | adoption) attempt part_secrets ;; esac
   attempt "part_$part"
   [ $status = 0 ] || is_ready=
 done
