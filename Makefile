@@ -10,6 +10,8 @@ SHELL := /bin/bash
 OPTIONS := --explicit-target-dependency-import-check error -debug-info-format $(or $(DEBUG_INFO),none)
 # The path of this folder must not reach the release program. Assertions in C have it, and so does the hash that Swift adds to each object.
 REPRODUCIBLE := -Xcc "-fmacro-prefix-map=$(CURDIR)=." -Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen
+# Swift 6.3 unrolls a loop in an order that depends on addresses in the compiler's memory, so two builds can differ. LLVM still unrolls.
+REPRODUCIBLE += -Xswiftc -Xllvm -Xswiftc -sil-disable-pass=loop-unroll
 OVM := .build/release/ovm
 # The release of Debian on this computer. Its programs also run on a later release, but not on an earlier one.
 DEBIAN := $(shell . /etc/os-release && echo $$VERSION_ID)
