@@ -75,8 +75,15 @@ class Pool:
     def await_tasks(self):
         wait("the tasks", lambda: all(task["status"] not in ("waiting", "running") for task in self.ask("tasks")["tasks"]))
 
+    def await_networks(self):
+        """No task builds a network. The server reports it some time after its own start, or after a restore."""
+        def statuses():
+            return [server["status"] for network in self.ask("networks")["networks"] for server in network["servers"]]
+        wait("the networks", lambda: "pending" not in statuses())
+
     def values(self, paths, without=frozenset()):
         self.await_tasks()
+        self.await_networks()
         paths = paths.split() + [f"vms/{machine['name']}" for machine in self.ask("vms")["machines"]]
         found = {path: self.ask(path) for path in paths}
         found["content"] = {volume["name"]: hashlib.sha256(Path(volume["path"]).read_bytes()).hexdigest() for volume in self.ask("volumes")["volumes"]}
