@@ -63,6 +63,7 @@ all_return() {
   is_alive storage || storage_start
   all_boot
   until_true $PATIENCE "reachable 1 && reachable 2"
+  on_both trace
 }
 # A reload of systemd takes a minute, so only changed units get one.
 unpack() {
@@ -216,5 +217,8 @@ keeps_secrets() {
   on_both collect
   { pool event ls -o json; pool task ls -o json; pool storage ls -o json; pool backup target ls -o json; } >"$work/answers"
   fails grep -alF -f "$work/secret" -f "$work/wrong" "$SHARE"/{journal,programs}? "$RUN"/{1,2,witness}.log "$work/answers"
-  echo "$(cat "$SHARE"/programs? | grep -ac ' programs: ') programs"
+  local count
+  # Fails for an empty record.
+  count=$(cat "$SHARE"/programs? | grep -ac ' programs: ')
+  echo "$count programs"
 }
