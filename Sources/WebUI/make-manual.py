@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
-"""Converts the documents into the pages of the manual, in Sources/WebUI/manual. A dead link is an error.
+"""Converts the documents into the pages of the manual and their search index, in Sources/WebUI/manual. A dead link is an error.
 
 docs/README.md is the first page, and its lists are the navigation."""
 import html
+import itertools
 import os
 import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
+
+from manual_index import index_of
 
 PAGES = Path(__file__).resolve().parent
 ROOT = PAGES.parents[1]
@@ -26,10 +29,12 @@ FRAME = """<!doctype html>
   <link rel="icon" href="/ui/assets/icon.svg">
   <link rel="stylesheet" href="/ui/assets/style/manual.css">
   <script type="module" blocking="render" src="/ui/assets/base/theme.js"></script>
+  <script type="module" src="/ui/assets/components/manual-field.js"></script>
 </head>
 <body>
   <header>
     <a class="home" href="/ui/assets/manual/index.html"><img src="/ui/assets/icon.svg" alt="" width="26" height="26">ovm manual</a>
+    <div role="search"></div>
     <a class="to-contents" href="#all.pages">Contents</a>
     <a class="button small" href="/ui/">Open the pool</a>
   </header>
@@ -48,6 +53,7 @@ def without_tags(text):
 class Page:
     def __init__(self, source, name):
         self.source = source
+        self.name = str(name)
         self.file = MANUAL / f"{name}.html"
         self.address = f"/ui/assets/manual/{name}.html"
         # The level and the text of each heading, by its anchor.
@@ -56,6 +62,9 @@ class Page:
         if "<!-- raw HTML omitted -->" in body:
             sys.exit(f"{source} has HTML, which the manual cannot show. Put it between backquotes, then run: make pages")
         body = re.sub(r"<h(\d)>(.*?)</h\1>", self.anchored, body)
+        # The search leads to single rows of long tables. No heading has a dot in its anchor.
+        rows = itertools.count(1)
+        body = re.sub("<tr>", lambda _: f'<tr id="row.{next(rows)}">', body)
         # Wide parts scroll sideways, also with the keyboard.
         body = body.replace("<table>", '<div class="scrolls" tabindex="0"><table>').replace("</table>", "</table></div>")
         self.body = body.replace("<pre>", '<pre tabindex="0">')
@@ -112,6 +121,7 @@ def main():
     shutil.rmtree(MANUAL, ignore_errors=True)
     for page in pages.values():
         page.write(contents)
+    (MANUAL / "search-index.js").write_text(index_of({page.name: page.body for page in pages.values()}), encoding="utf-8")
 
 
 main()

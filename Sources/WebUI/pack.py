@@ -13,10 +13,11 @@ from pathlib import Path
 PAGES = Path(__file__).resolve().parent
 PACKED = PAGES / "packed"
 # The browser asks for these files. Each gets everything that it imports, because 30 requests would delay the first picture.
-ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css", "base/theme.js", "style/manual.css"]
+ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css", "base/theme.js", "style/manual.css", "components/manual-field.js"]
 # Only the screens that need these large libraries load them.
 LATE = ["parts/novnc.js", "parts/qrcode.js", "parts/xterm.js"]
 OTHERS = ["index.html", "icon.svg", "parts/xterm.css", *(f"parts/Inter-{weight}.woff2" for weight in ("Regular", "Medium", "SemiBold"))]
+OTHERS += ["manual/search-index.js"]
 
 
 def join(entry):
