@@ -1,4 +1,4 @@
-// Search and commands in one field: type a name to open it, or a verb to do something.
+// Search and commands in one field: type a name to open it, a verb to do something, or a question for the manual.
 import { html, useEffect, useRef, useState } from "../base/preact.js";
 import { addressFinder } from "../base/addresses.js";
 import { part } from "../base/api.js";
@@ -14,14 +14,20 @@ import { attempt } from "./confirmation.js";
 import { Dialog } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
 import { SCREENS, screensFor } from "./layout.js";
+import { ManualHit, useManualHits } from "./manual-hits.js";
 import { COMMANDS, SOURCES } from "./palette-index.js";
 
 const MOST = 30;
 /** No kind of object may push all others out of the list. */
 const MOST_OF_KIND = 8;
+const MOST_OF_MANUAL = 6;
 const SYNONYMS = [["new", "create", "add"], ["delete", "remove"], ["change", "edit"]];
 
-/** @typedef {{ id: string, title: string, icon: string, run: () => unknown, note?: string, status?: Look, isExact?: boolean }} Entry */
+/** @typedef {import("../base/manual-search.js").Hit} Hit */
+/**
+ * @typedef {{ id: string, title: string, icon: string, run: () => unknown, note?: string, status?: Look, isExact?: boolean,
+ *   hit?: Hit }} Entry
+ */
 /** @typedef {(typeof SOURCES)[number]} Source */
 
 /**
@@ -214,6 +220,16 @@ function entriesFor(text, view, session, itemsOf, onLogOut) {
   ])].slice(0, MOST);
 }
 
+/**
+ * The manual opens in another tab, so that forms and uploads stay. A section needs all words, or "stop web99" would find each "stop".
+ * @param {Hit[]} hits
+ * @returns {Entry[]}
+ */
+const manualEntries = (hits) =>
+  hits.filter(({ isComplete }) => isComplete).map((hit) => (
+    { id: hit.address, title: hit.title, note: "Manual", icon: "book", hit, run: () => window.open(hit.address, "_blank", "noopener") }
+  ));
+
 /** @param {{ onClose: () => void, onLogOut: () => void, start: string }} props */
 export function Palette({ onClose, onLogOut, start }) {
   const view = usePool();
@@ -221,8 +237,10 @@ export function Palette({ onClose, onLogOut, start }) {
   const [text, setText] = useState(start);
   // A list that arrives late must not move the choice to another entry.
   const [chosenId, setChosenId] = useState("");
-  const { itemsOf, isReading } = useObjects(text, view, session);
-  const entries = entriesFor(text, view, session, itemsOf, onLogOut);
+  const { itemsOf, isReading: isReadingObjects } = useObjects(text, view, session);
+  const manual = useManualHits(text, MOST_OF_MANUAL);
+  const isReading = isReadingObjects || manual.state === "reading";
+  const entries = [...entriesFor(text, view, session, itemsOf, onLogOut), ...manualEntries(manual.hits)];
   const chosen = Math.max(0, entries.findIndex(({ id }) => id === chosenId));
   const setPosition = (/** @type {number} */ index) => setChosenId(entries[index]?.id ?? "");
   useEffect(() => void document.getElementById(`palette-${chosen}`)?.scrollIntoView({ block: "nearest" }), [chosen]);
@@ -274,7 +292,7 @@ export function Palette({ onClose, onLogOut, start }) {
             onMouseMove=${() => index !== chosen && setPosition(index)}
             onClick=${() => run(entry)}>
             <${Icon} name=${entry.icon} />
-            <span>${entry.title}</span>
+            ${entry.hit ? html`<${ManualHit} hit=${entry.hit} />` : html`<span>${entry.title}</span>`}
             ${entry.status && html`<${Status} status=${entry.status} />`}
             ${entry.note && html`<small>${entry.note}</small>`}
           </li>
@@ -283,7 +301,7 @@ export function Palette({ onClose, onLogOut, start }) {
       ${!entries.length && isReading && html`<p class="nothing">Searching …</p>`}
       ${!entries.length && !isReading && html`
         <p class="nothing">
-          Nothing matches. Type a name, an IP or MAC address, a setting, or a command such as “stop web01”.
+          Nothing matches. Type a name, an IP or MAC address, a setting, a subject of the manual, or a command such as “stop web01”.
         </p>
       `}
     <//>
