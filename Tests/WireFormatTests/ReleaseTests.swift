@@ -59,10 +59,12 @@ struct ReleaseTests {
         }
     }
 
-    @Test("each log gives the states that it gave in the release, so that both programs can be in one pool (hazard B20)")
-    func replaysLogs() throws {
+    @Test(
+        "each log gives the states that it gave in the release, so that both programs can be in one pool (hazard B20)",
+        arguments: ["logs.xz", "long-logs.xz"])
+    func replaysLogs(file: String) throws {
         var state = PoolState()
-        for record in try Self.records(in: "logs.xz") {
+        for record in try Self.records(in: file) {
             switch record.kind {
             case "Entry":
                 let entry = try WireEntryCoding().decode(record.bytes)
