@@ -14,7 +14,8 @@ export LC_ALL=C.UTF-8
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 maintainer=${MAINTAINER:-"ovm maintainers <ovm@example.org>"}
-version="$("$program" --version | cut -d' ' -f1)+${BUILD:-$(git rev-list --count HEAD 2>/dev/null || echo 0)}+deb$release"
+# With a tilde, 0.2.0-dev comes before 0.2.0.
+version="$("$program" --version | cut -d' ' -f1 | tr - '~')+${BUILD:-$(git rev-list --count HEAD 2>/dev/null || echo 0)}+deb$release"
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 
 grep -qaF manual/index.html "$program" || { echo "$program has no web UI and no manual. Run: make package" >&2; exit 1; }

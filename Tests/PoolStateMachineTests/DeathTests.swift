@@ -172,7 +172,8 @@ struct DeathTests {
             .hello(
                 ServerHello(
                     server: ServerID(4), session: SessionNumber(1), boot: UniqueIdentifier(high: 2, low: boot),
-                    run: UniqueIdentifier(high: 4, low: boot), storage: UniqueIdentifier(high: 100, low: 4), formatVersion: 1,
+                    run: UniqueIdentifier(high: 4, low: boot), storage: UniqueIdentifier(high: 100, low: 4),
+                    formatVersion: PoolCommand.newestFormat,
                     agentVersion: "1.0", facts: PoolScene.facts()))
         }
 

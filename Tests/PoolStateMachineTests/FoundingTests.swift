@@ -40,7 +40,7 @@ struct FoundingTests {
 
     @Test("the format is raised only after every server has announced it, and is never lowered")
     func raisesFormat() throws {
-        var scene = try PoolScene(servers: 2)
+        var scene = try PoolScene(servers: 2, format: 1)
         scene.open(PoolScene.one, format: 2)
 
         let early = scene.apply(.raiseFormat(version: 2), by: .master(PoolScene.one))
@@ -56,7 +56,7 @@ struct FoundingTests {
 
     @Test("an agent that is older than the pool's format opens no session")
     func refusesOlderAgent() throws {
-        var scene = try PoolScene(servers: 1)
+        var scene = try PoolScene(servers: 1, format: 1)
         scene.open(PoolScene.one, format: 2)
         scene.apply(.raiseFormat(version: 2), by: .master(PoolScene.one))
 

@@ -42,8 +42,8 @@ struct TwoGroups {
     let till: VirtualMachineID
     let probe: VirtualMachineID
 
-    init(servers: Int = 1, quota: GroupQuota = GroupQuota()) throws {
-        scene = try PoolScene(servers: servers)
+    init(servers: Int = 1, quota: GroupQuota = GroupQuota(), format: Int = PoolCommand.newestFormat) throws {
+        scene = try PoolScene(servers: servers, format: format)
         scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: ["/OVS"])))
         shop = try scene.createGroup("shop", quota: quota)
         lab = try scene.createGroup("lab")

@@ -11,6 +11,8 @@ struct PoolScene {
     var clock: Int64 = 1_000_000_000_000
     /// Every entry so far, for replay.
     var log: [PoolEntry] = []
+    /// The newest data format of the servers' agents.
+    var format = PoolCommand.newestFormat
 
     static let root = Principal.operator(name: "root", account: AccountID(1), token: nil)
     static let names = ["alpha", "beta", "gamma", "delta", "epsilon"]
@@ -19,13 +21,15 @@ struct PoolScene {
     static let three = ServerID(3)
 
     /// A pool with open sessions of its first servers: `alpha`, `beta`, ...
-    init(servers: Int = 1) throws {
+    init(servers: Int = 1, format: Int = PoolCommand.newestFormat) throws {
+        self.format = format
         let foundation = PoolFoundation(
             pool: UniqueIdentifier(high: 7, low: 7), name: "test", authority: Self.digest(1), founder: try Self.newServer(1),
             account: AccountDefinition(name: "root", role: .administrator, token: Self.digest(2)))
         apply(.createPool(foundation), by: .server(Self.one))
         open(Self.one)
         for number in stride(from: 2, through: servers, by: 1) { try join(UInt64(number)) }
+        if format > state.formatVersion { raiseFormat(to: format) }
     }
 
     /// A pool before its founding.
@@ -55,16 +59,21 @@ struct PoolScene {
     @discardableResult
     mutating func open(
         _ server: ServerID, boot: UInt64 = 1, run: UInt64? = nil, facts: ServerFacts = PoolScene.facts(), session: SessionNumber? = nil,
-        storage: UInt64? = nil, hardware: UInt64? = nil, format: Int = 1, unmanagedDomains: [UnmanagedDomain] = []
+        storage: UInt64? = nil, hardware: UInt64? = nil, format: Int? = nil, unmanagedDomains: [UnmanagedDomain] = []
     ) -> CommandOutcome {
         let next = session ?? (state.servers[server]?.session ?? .none).next
         let hello = ServerHello(
             server: server, session: next, boot: UniqueIdentifier(high: server.number, low: boot),
             run: UniqueIdentifier(high: server.number, low: run ?? next.number),
             storage: UniqueIdentifier(high: 100, low: storage ?? server.number),
-            hardware: hardware.map(Self.hardware), formatVersion: format, agentVersion: "1.0", facts: facts,
+            hardware: hardware.map(Self.hardware), formatVersion: format ?? self.format, agentVersion: "1.0", facts: facts,
             unmanagedDomains: unmanagedDomains)
         return apply(.hello(hello), by: .server(server))
+    }
+
+    /// Raises the format as the master does when each server has announced it.
+    mutating func raiseFormat(to format: Int) {
+        #expect(apply(.raiseFormat(version: format), by: .master(Self.one)) == .done(.none))
     }
 
     /// Joins server `number` with its own token, and opens its first session.

@@ -313,7 +313,8 @@ struct RandomCommands {
         let hello = ServerHello(
             server: server, session: chance(6) ? session(of: server, in: state) : (state.servers[server]?.session ?? .none).next,
             boot: UniqueIdentifier(high: server.number, low: boots[server] ?? 1), run: UniqueIdentifier(high: 5, low: random.next()),
-            storage: UniqueIdentifier(high: 100, low: chance(10) ? 0 : server.number), formatVersion: 1, agentVersion: "1.0",
+            storage: UniqueIdentifier(high: 100, low: chance(10) ? 0 : server.number), formatVersion: PoolCommand.newestFormat,
+            agentVersion: "1.0",
             facts: PoolScene.facts(), unmanagedDomains: chance(3) ? unmanagedDomains(in: state) : [])
         return (.hello(hello), .server(server))
     }

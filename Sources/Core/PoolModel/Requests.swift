@@ -112,7 +112,7 @@ package enum GroupRequest: Hashable, Sendable {
 // the pool's format is lower.
 extension PoolCommand {
     /// The newest data format of this program. The master raises the pool's format when all agents support a newer one.
-    package static let newestFormat = 1
+    package static let newestFormat = 2
 
     /// The oldest data format that has this command, with all fields that it uses and all commands inside it.
     package var minimumFormat: Int { 1 }

@@ -27,8 +27,8 @@ extension PoolState {
         }
         let unready = activeServers.filter { $0.formatVersion < version }
         guard unready.isEmpty else { throw Refused.unsupported(format: version, by: unready) }
-        formatVersion = version
         context.note(.pool, pool?.name ?? "", .formatRaised, .formatWasRaised(version: version))
+        enter(format: version, with: ChangedDecision.all)
         return .none
     }
 

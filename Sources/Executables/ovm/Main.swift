@@ -35,11 +35,11 @@ struct OVM: AsyncParsableCommand {
 
 /// The program's version, which `--version` prints and agents announce.
 enum ProgramVersion {
-    static let text = "0.1.0"
+    static let text = "0.2.0-dev"
     /// For example `0.1.0 (commit 0123456789ab)`. Scripts take the first word.
     static let withCommit = "\(text) (commit \(String(cString: ovm_commit())))"
     /// The date of the version, for the manual page.
-    static let date = "2026-11-27"
+    static let date = "2027-01-05"
 }
 
 /// `ovm pool`

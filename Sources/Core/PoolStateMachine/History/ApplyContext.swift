@@ -7,6 +7,8 @@ struct ApplyContext: Sendable {
     private(set) var index = LogIndex.zero
     /// The newest time that any proposer's clock has shown, unless an administrator has corrected it since.
     private(set) var time = PoolTime.zero
+    /// The data format by which entries are applied.
+    var formatVersion: Int = 1
     private(set) var tasks: [TaskID: PoolTask] = [:]
     /// In the order in which they ended.
     private(set) var endedTasks: Deque<TaskID> = []
@@ -20,6 +22,7 @@ struct ApplyContext: Sendable {
 
     init(restoring parts: PoolStateParts) {
         (index, time) = (parts.appliedIndex, parts.poolTime)
+        formatVersion = parts.formatVersion
         for task in parts.tasks { tasks[task.id] = task }
         endedTasks = Deque(parts.endedTasks)
         events = EventHistory(

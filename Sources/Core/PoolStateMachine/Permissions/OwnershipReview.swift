@@ -41,7 +41,10 @@ struct OwnershipReview {
         case .template(let reference, _):
             guard let template = state.template(reference), reach.visibility.sees(template) else { throw Refused.notFound(reference) }
             guard reach.own.sees(template.owners) else { throw Refused.notOwner(of: PoolObjectKind.template, principal) }
-        case .rule(let rule, _): try check(rule, reach)
+        case .rule(let rule, let request):
+            try check(rule, reach)
+            guard state.context.decides(by: .ruleIsReviewedAfterChange), case .change(let change) = request else { return }
+            if let changed = state.rule(rule)?.definition.changed(by: change) { try check(changed, reach) }
         case .restore(let restore): for part in restore.implied { try check(part) }
         case .createRule(let definition): try check(definition, reach)
         case .cancelTask(let task):

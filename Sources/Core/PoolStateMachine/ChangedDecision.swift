@@ -1,0 +1,33 @@
+/// The table of all decisions that a data format has changed (hazard B20).
+///
+/// A log must replay as it was acknowledged, and the agents of two releases must agree during an upgrade. So the state machine keeps the
+/// former decision until the pool has the format of the new one. Code asks `decides(by:)` with a name from here, and compares no format.
+struct ChangedDecision: Sendable {
+    /// A user may change a rule only if the changed rule is one that the user could create. Format 1 reviews the rule before the change.
+    /// It stores no author of a member, so nothing tells a harmful rule from that of a manager, and there is no repair.
+    static let ruleIsReviewedAfterChange: ChangedDecision = ChangedDecision(format: 2)
+
+    /// In the order of their repairs.
+    static let all: [ChangedDecision] = [.ruleIsReviewedAfterChange]
+
+    /// The first format with the new decision.
+    let format: Int
+    /// Removes the harm that the former decision may have left. It runs once, in the entry that raises the pool to `format`.
+    var repair: (@Sendable (inout PoolState) -> Void)?
+}
+
+extension ApplyContext {
+    /// Whether the present entry gets the new decision.
+    func decides(by decision: ChangedDecision) -> Bool { formatVersion >= decision.format }
+}
+
+extension PoolState {
+    /// Begins to use a newer format, and repairs the state for each decision that changes with that.
+    mutating func enter(format: Int, with decisions: [ChangedDecision]) {
+        let pending: [ChangedDecision] = decisions.filter { !context.decides(by: $0) }
+        context.formatVersion = format
+        for decision in pending where context.decides(by: decision) {
+            decision.repair?(&self)
+        }
+    }
+}
