@@ -8,12 +8,15 @@ package enum HypervisorKind: String, Codable, Hashable, Sendable {
     case witness
 }
 
-/// The content of agent.json: the identity of an agent and its addresses.
+/// The content of agent.json: the identity of an agent and its addresses. The manual shows the comment of each property.
 package struct AgentConfiguration: Codable, Hashable, Sendable {
     /// The pool's UUID, in lower case.
     package var pool: String
+    /// The name of the pool.
     package var poolName: String
+    /// The number of this server in the pool.
     package var server: UInt64
+    /// The name with which this server has joined.
     package var name: String
     /// `HOST:PORT` for the other agents. This agent listens there.
     package var peerAddress: String
@@ -21,19 +24,20 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var apiAddress: String
     /// The roles of the server: `vm`, `utility`.
     package var roles: [String]
+    /// `xen`, `simulated`, or `witness` for a server that only votes.
     package var hypervisor: HypervisorKind
     /// The UUID of the data directory. It is made together with the directory.
     package var storage: String
     /// The first servers to connect to. Later the pool's own state has the members.
     package var initialPeers: [Peer]
-    /// The times of Raft in milliseconds. If absent, the defaults apply.
+    /// The times of elections. If absent, the heartbeat interval is 50 ms, and the shortest election timeout 250 ms.
     package var timing: Timing?
-    /// Absolute paths of the folders with the disk images of virtual machines. If absent, ``StorageRootReading/standard`` applies. The
-    /// simulated hypervisor has its own folders.
+    /// Absolute paths of the folders with the disk images of virtual machines. If absent, they are `/OVS`, `/dev` and `/srv`.
+    /// The simulated hypervisor has its own folders.
     package var storageRoots: [String]?
     /// The long-term limit on requests of one account to the query port, per second, 1 to 1,000,000. If absent, it is 1,000.
     package var requestsPerSecond: Int?
-    /// The limit for copies, downloads and imports of disks, in MiB per second, 1 to 1,000,000. If absent, it is 256.
+    /// The limit for copies, downloads and imports of disks, in MiB per second, 1 to 1,000,000. If absent, it is 100.
     package var storageMebibytesPerSecond: Int?
     /// The time for the guests of one start order when the server goes down, in seconds, 1 to 1,200. If absent, it is 180.
     package var shutdownSeconds: Int?
@@ -45,8 +49,11 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var movedPeers: [String: String]?
 
     package struct Peer: Codable, Hashable, Sendable {
+        /// The number of the server in the pool.
         package var server: UInt64
+        /// The name of the server.
         package var name: String
+        /// `HOST:PORT` of the server for the other agents.
         package var address: String
         /// The SHA-256 of the server's public key, as 64 hexadecimal digits.
         package var key: String

@@ -79,7 +79,7 @@ def try_writers(version):
                 wanted = [word.split("/")[0] for address in interface.get("addresses", []) for word in address.split()]
                 wanted += [str(interface["mtu"])] if "mtu" in interface else []
                 names = interface.get("servers", []) + interface.get("search", [])
-                # The other writers drop these on an interface without a fixed address, in some versions. See limits.md.
+                # The other writers drop these on an interface without a fixed address, in some versions. See docs/how-to/cloud-init.md.
                 if "addresses" not in interface and writer not in ("netplan", "networkd"):
                     names = []
                 expect(f"{label}: eth{index} lacks nothing", [], lacking(wanted, own) + lacking(names, "\n".join(texts)))

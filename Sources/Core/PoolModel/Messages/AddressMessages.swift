@@ -1,5 +1,6 @@
 // The messages of the pool's address.
 extension Message {
+    /// Alert after 10 s: no server can hold the pool's address, or another computer uses it.
     package static let alertPoolAddress = Message(code: "alert-pool-address")
     package static let poolAddressChanged = Message(code: "pool-address-changed")
     package static let poolAddressFailed = Message(code: "pool-address-failed")

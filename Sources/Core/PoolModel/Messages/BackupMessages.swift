@@ -1,8 +1,12 @@
 // The messages of backups, and of their targets and plans.
 extension Message {
+    /// Alert after 10 s: a backup plan is on and selects no machine.
     package static let alertBackupPlansEmpty = Message(code: "alert-backup-plans-empty")
+    /// Alert after 10 s: the last good backup of a machine is too old.
     package static let alertBackupsOld = Message(code: "alert-backups-old")
+    /// Alert after 10 s: the check of a backup target has failed, or its retention, or the backup of the pool's description.
     package static let alertBackupTargetFails = Message(code: "alert-backup-target-fails")
+    /// Alert after 10 s: the storage has not shown all changes to a backup.
     package static let alertBackupTracking = Message(code: "alert-backup-tracking")
     package static let backupAddressInvalid = Message(code: "backup-address-invalid")
     package static let backupAlertAgeInvalid = Message(code: "backup-alert-age-invalid")

@@ -1,6 +1,7 @@
 // The messages of PCI and USB devices.
 extension Message {
     package static let addDeviceLocation = Message(code: "add-device-location")
+    /// Alert after 60 s: a named PCI or USB device is missing, or no guest can get it.
     package static let alertDevicesUnavailable = Message(code: "alert-devices-unavailable")
     package static let allowRootForDevice = Message(code: "allow-root-for-device")
     package static let askForDevice = Message(code: "ask-for-device")

@@ -43,6 +43,7 @@ extension Message {
     package static let slotRepositoryNotShared = Message(code: "slot-repository-not-shared")
     package static let slotsAreNoDisk = Message(code: "slots-are-no-disk")
     package static let slotsChanged = Message(code: "slots-changed")
+    /// Alert after 20 s: no server can use the slots.
     package static let slotsUnusable = Message(code: "slots-unusable")
     package static let spareServerMissing = Message(code: "spare-server-missing")
     package static let termsChangeMustWait = Message(code: "terms-change-must-wait")

@@ -1,5 +1,6 @@
 // The messages of restores and of restore tests.
 extension Message {
+    /// Alert at once: the last restore test has failed for a machine that a plan tests.
     package static let alertRestoreTestFailed = Message(code: "alert-restore-test-failed")
     package static let backupAttached = Message(code: "backup-attached")
     package static let machineBeingRestored = Message(code: "machine-being-restored")

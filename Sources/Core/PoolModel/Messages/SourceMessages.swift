@@ -1,7 +1,10 @@
 // The messages about storage that the pool connects.
 extension Message {
+    /// Alert after 60 s: a silent server has the lock of a LUN.
     package static let alertStorageLockStuck = Message(code: "alert-storage-lock-stuck")
+    /// Alert after 60 s: servers cannot connect a repository or a backup target.
     package static let alertStorageNotConnected = Message(code: "alert-storage-not-connected")
+    /// Alert after 60 s: servers have lost a path to a LUN.
     package static let alertStoragePathsLost = Message(code: "alert-storage-paths-lost")
     package static let caveatFullCopies = Message(code: "caveat-full-copies")
     package static let caveatFullReads = Message(code: "caveat-full-reads")

@@ -1,5 +1,6 @@
 // The messages about the updates of packages.
 extension Message {
+    /// Alert at once: an update has failed; the alert ends with the next update or rolling restart, or after a day.
     package static let alertUpdateFailed = Message(code: "alert-update-failed")
     package static let cannotUpdateSilent = Message(code: "cannot-update-silent")
     package static let checkingUpdates = Message(code: "checking-updates")

@@ -130,7 +130,10 @@ enum StorageWords {
         images one by one, with short names.
         """,
         .repeatForEachMachine: "{remedy} Repeat this for each machine.",
-        .repositoryBeingAdded: "Repository \"{repository}\" (the {kind=folder?folder|thin pool} {location}) is being added to the pool.",
+        .repositoryBeingAdded: """
+        Repository "{repository}" (the {kind=thin-pool?thin pool|{kind=san?LUN|{kind=ceph?Ceph pool|folder}}} {location}) is being added \
+        to the pool.
+        """,
         .repositoryBeingPrepared:
             "Repository \"{repository}\" is being prepared. => Wait until it is ready[: `ovm task watch {task}`].{@task-watch {task}}",
         .repositoryExists: """

@@ -1,0 +1,102 @@
+"""The pages of metrics, alerts, events and agent.json, from their declarations in Swift. A declaration without its text is an error."""
+import re
+from collections.abc import Iterator
+from functools import cache
+from itertools import groupby
+from pathlib import Path
+
+from layout import page, prose, table
+
+ROOT: Path = Path(__file__).resolve().parents[2]
+COMMENT: str = r"((?:^ *///.*\n)*)"
+# These messages are parts of the texts of alerts.
+PARTS_OF_ALERTS: set[str] = {"alertNames", "alertServerEffects"}
+
+
+class Undeclared(Exception):
+    """The sources lack something that a page needs."""
+
+
+@cache
+def sources() -> dict[str, str]:
+    return {str(path.relative_to(ROOT)): path.read_text() for path in sorted((ROOT / "Sources").rglob("*.swift"))}
+
+
+def text_of(comment: str, name: str) -> str:
+    if not comment:
+        raise Undeclared(f"`{name}` has no comment. The manual shows that comment, so add one.")
+    return prose(comment.replace("///", ""))
+
+
+def metrics() -> str:
+    rows = []
+    for name, source in sources().items():
+        found = re.findall(r'MetricFamily\(\s*"(\w+)",\s*\.(\w+)(?:\([^)]*\))?,\s*"([^"\\]+)"\s*\)', source)
+        if len(found) != source.count("MetricFamily("):
+            raise Undeclared(f"{name} declares a metric whose name or help is no plain string.")
+        rows += [[f"`{metric}`", kind, prose(meaning)] for metric, kind, meaning in found]
+    blocks = []
+    for prefix, members in groupby(sorted(rows), lambda row: re.sub(r"`(process|ovm_[a-z]+?)s?[_`].*", r"\1", row[0])):
+        blocks += [f"## `{prefix}`", table(["metric", "type", "meaning"], members)]
+    introduction = """\
+Each server has these metrics at `/metrics`. [Monitor a pool](../how-to/monitoring.md#prometheus) sets up Prometheus.
+A histogram has three series, whose names end with `_bucket`, `_sum` and `_count`."""
+    return page("All metrics", introduction, *blocks)
+
+
+def alert_wordings() -> dict[str, str]:
+    """The words of each message, with its arguments in capitals. PoolMessagesTests holds that file against the program."""
+    lines = re.findall(r"(?m)^([\w-]+): (.*)", (ROOT / "Tests/PoolMessagesTests/Golden/messages.txt").read_text())
+    plain = {code: re.sub(r" and <rest> more|<effects>", "", words) for code, words in lines}
+    return {code: re.sub(r"<(\w+)>", lambda argument: argument[1].upper(), words) for code, words in plain.items()}
+
+
+def alerts() -> str:
+    messages = "".join(source for name, source in sources().items() if "/PoolModel/Messages/" in name)
+    wordings = alert_wordings()
+    rows = {}
+    for comment, name, code in re.findall(rf'(?m){COMMENT} *package static let (\w+) = Message\(\s*code: "([\w-]+)"', messages):
+        if parts := re.fullmatch(r"Alert (?:at once|after ([^:]+)): (.*)\.", " ".join(comment.replace("///", "").split())):
+            rows[name] = [f"`{code}`", prose(parts[2]), parts[1] or "none", prose(wordings[code])]
+    finders = "".join(source for source in sources().values() if re.search(r"\bAlertFinding\b|\.finding\(", source))
+    named = set(re.findall(r"\.(alerts?[A-Z]\w*)", finders)) & set(re.findall(r"static let (\w+) = Message\(", messages))
+    if missing := sorted(named - set(rows) - PARTS_OF_ALERTS):
+        raise Undeclared(f'The message `{missing[0]}` needs a comment such as "Alert after 20 s: CAUSE." or "Alert at once: CAUSE."')
+    introduction = """\
+A cause must last for its hold time. So a restart of an agent, or a short fault, sends nothing. Words in capitals stand for names, numbers
+and further sentences. [Get alerts by mail or in a chat](../how-to/alerts.md) explains the severities, and how to mute an alert."""
+    return page("All alerts", introduction, table(["`code`", "cause", "hold time", "message and remedy"], sorted(rows.values())))
+
+
+def events() -> str:
+    source = sources()["Sources/Core/PoolModel/PoolEvent.swift"].split("enum PoolEventKind")[1].split("\n}")[0]
+    cases = re.findall(rf'(?m){COMMENT} *case \w+ = "(.*)"$', source)
+    if len(cases) != len(re.findall(r"(?m)^ *case ", source)):
+        raise Undeclared("Each case of `PoolEventKind` needs a line of its own, with its word as a string.")
+    rows = sorted([f"`{kind}`", text_of(comment, kind)] for comment, kind in cases)
+    introduction = """\
+Each event has one of these kinds. The words stay the same in later releases. `ovm event ls` shows the events, and
+[Monitor a pool](../how-to/monitoring.md) explains how to filter and follow them."""
+    return page("All events", introduction, table(["kind", "meaning"], rows))
+
+
+def keys(source: str, depth: int, prefix: str) -> Iterator[list[str]]:
+    """The stored properties of a struct, and those of the structs in it."""
+    words = {"String": "text", "HypervisorKind": "text", "Int": "number", "UInt64": "number", "Bool": "true or false"}
+    for comment, name, kind in re.findall(rf"(?m){COMMENT}^ {{{4 * depth}}}package (?:var|let) (\w+): ([^{{=\n]+)(?:=.*)?$", source):
+        bare = kind.strip("[]? ")
+        is_list = kind.startswith("[") and ":" not in kind
+        shape = ("list of " if is_list else "") + words.get(bare, "object") + "s" * is_list
+        yield [f"`{prefix}{name}`", shape, "no" if "?" in kind else "yes", text_of(comment, name)]
+        if inner := re.search(rf"(?ms)^    package struct {re.escape(bare)}\b.*?^    }}", source):
+            yield from keys(inner[0], depth + 1, f"{prefix}{name}{'[]' * is_list}.")
+
+
+def agent_json() -> str:
+    source = sources()["Sources/Adapters/ServerEnvironment/AgentConfiguration.swift"].split("struct AgentConfiguration")[1]
+    introduction = """\
+Each server has this file in its data directory, usually `/var/lib/ovm`. `ovm pool bootstrap` and `ovm pool join` write it. After a change,
+run `systemctl restart ovm-agent` on that server. Its virtual machines keep running.
+
+The required keys are the identity of the server. Change its addresses with `ovm agent set-address`, and leave the other ones alone."""
+    return page("The keys of agent.json", introduction, table(["key", "type", "required", "meaning"], keys(source, 1, "")))
