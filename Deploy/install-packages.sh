@@ -73,11 +73,13 @@ case $purpose in
   chaos) packages=(python3 python3-aiosmtpd iproute2 nftables util-linux) ;;
   # For the scripts that run the tests, and for programs that they take from PyPI.
   python) packages=(python3 python3-venv) ;;
+  # For Tests/System/Lint, which takes its other tools from PyPI.
+  lint) packages=(shellcheck python3-venv) ;;
   # For Tests/System/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small. zbar-tools
   # reads the QR code of a second factor, and oathtool makes its codes. TypeScript checks the pages against the API.
   browser) packages=(chromium chromium-headless-shell fonts-dejavu-core pngquant python3-venv oathtool zbar-tools node-typescript) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package repository iso computers firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program demo shells backup pages ansible imports esxi model package repository iso computers firmware uefi servers cloud-init cloud-writers laboratory shared-storage debian-guest instructions benchmarks peers chaos python lint browser" >&2
     exit 2
     ;;
 esac
