@@ -2,8 +2,9 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help demo test test-all check format generate freeze pictures deps pages build package repository simulate chaos bench instructions clean
-.PHONY: iso demo-xen bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools
+.PHONY: help demo test test-all format generate freeze seal pictures deps pages build package repository simulate chaos bench instructions clean
+.PHONY: iso demo-xen bench-peers bench-xen commit-header pages-if-possible program release test-program test-tools lint-tools
+.PHONY: core-benchmark released-program
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 # Builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
@@ -22,8 +23,8 @@ help:
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{ printf "  %-12s %s\n", $$1, $$2 }'
 
 demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end after its steps)
-	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes less than a minute, or some minutes if the sources changed."; \
-	  else echo "The first build takes about 10 minutes on two cores, and twice as long on slow ones. The demo then takes less than a minute."; fi
+	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes a minute, or some minutes if the sources changed."; \
+	  else echo "The first build takes about 5 minutes on two cores, and twice as long on slow ones. The demo then takes a minute."; fi
 	@Deploy/install-packages.sh demo
 	@$(MAKE) --no-print-directory pages-if-possible program
 	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut $(if $(ONCE),--once)
@@ -38,29 +39,26 @@ test: ## Run the lint, all Swift tests and all browser tests (SUITES='lint RaftC
 	@Deploy/install-packages.sh python
 	@Tests/System/run.py $(SUITES)
 
-test-all: ## Run every suite with the release build, also on Xen; takes hours (as root; SUITES='fencing moves': only some)
+test-all: ## Test the release build for 90 minutes, also on Xen (as root; SUITES='fencing moves': these in full; SUITES=release: all)
 	@Deploy/install-packages.sh python
 	@Tests/System/run_all.py $(SUITES)
-
-# Random and very large inputs: `make test` has them.
-SLOW := Random|GrowthTests|HostileTests|PropertyTests|IdempotencyTests|RuleTests.bounds
-
-check: ## After a small change of Core: check the format of the changed files, and run the quick tests of Core
-	files=$$(git diff --name-only --diff-filter=d HEAD -- '*.swift'; git ls-files --others --exclude-standard -- '*.swift'); \
-	  [ -z "$$files" ] || swift format lint --strict --parallel $$files
-	swift test --package-path Tests/System/Quick --scratch-path .build-check --skip '$(SLOW)'
 
 format: ## Format the sources
 	swift format -i --parallel -r Sources Tests Package.swift
 
-generate: ## Write docs/reference/openapi.json again (PROTO=1: first the code for pool.proto, with protoc and protoc-gen-swift)
+generate: ## Write the generated pages of docs/reference again (PROTO=1: first the code for pool.proto, with protoc and protoc-gen-swift)
 	$(if $(PROTO),protoc --swift_out=Sources/Adapters/WireFormat/Generated --swift_opt=Visibility=Internal \
 	  --swift_opt=UseAccessLevelOnImports=true -I Sources/Adapters/WireFormat/Schema Sources/Adapters/WireFormat/Schema/pool.proto)
-	@$(MAKE) --no-print-directory test-program
-	OVM_WRITE_OPENAPI=1 swift test --skip-build --filter OpenAPIFileTests
+	@$(MAKE) --no-print-directory program
+	@OVM_TESTS=APIServerTests $(MAKE) --no-print-directory test-program
+	OVM_WRITE_OPENAPI=1 .build/debug/ovmPackageTests.xctest --testing-library swift-testing --filter OpenAPIFileTests
+	Deploy/reference/generate.py .build/debug/ovm
 
-freeze: build test-program ## Keep the formats and the API of this version in Tests/Releases, until it has its tag
+freeze: build test-program ## Keep the formats and the API of this version in Tests/Releases, until it is sealed
 	Tests/System/Releases/freeze.py .build/debug
+
+seal: ## Name this commit as the release in Tests/Releases, and store the results of `make test-all SUITES=release` there
+	@Tests/System/Releases/seal.py
 
 pictures: test-tools program ## Take the pictures of the README again, and those of all screens into .build/contact-sheets
 	OVM=$(CURDIR)/.build/debug/ovm .build/web/bin/python Tests/System/Web/screenshots.py
@@ -113,7 +111,7 @@ instructions: release ## Count the instructions of typical operations, and fail 
 	Tests/System/Benchmarks/instructions.py $(OVM) --profiles .build/instructions $(if $(WRITE),--write)
 
 clean: ## Delete everything that was built
-	rm -rf --one-file-system .build .build-check .build-thread .build-address .build-fuzz
+	rm -rf --one-file-system .build .build-thread .build-address .build-fuzz
 
 # The targets below are parts of the others.
 
@@ -127,18 +125,30 @@ commit-header:
 	  cd Sources/C/CCommitText; grep -qsxF "$$line" commit.h || { echo "$$line" >commit.h; touch commit.c; }
 
 program: commit-header
-	swift build --product ovm $(OPTIONS)
+	@Deploy/swift-build.sh --product ovm $(OPTIONS)
 
 # The program contains Swift's libraries, so it runs without Swift.
 release: deps pages-if-possible commit-header
-	OVM_STATIC=1 swift build -c release --product ovm $(OPTIONS) $(REPRODUCIBLE)
+	@OVM_STATIC=1 Deploy/swift-build.sh -c release --product ovm $(OPTIONS) $(REPRODUCIBLE)
 
 # `--build-tests` would also compile the C++ sources of protoc, which nothing here uses.
 test-program: deps commit-header
-	swift build --product ovmPackageTests $(OPTIONS)
+	@Deploy/swift-build.sh --product ovmPackageTests $(OPTIONS)
+
+core-benchmark: deps
+	@OVM_STATIC=1 Deploy/swift-build.sh -c release --product CoreBenchmark $(OPTIONS) $(REPRODUCIBLE)
+
+released-program:
+	@Tests/System/Releases/build-released.sh debug
+
+# $(call venv,FOLDER,REQUIREMENTS)
+venv = cmp -s $(2) $(1)/requirements.txt || { python3 -m venv $(1) && $(1)/bin/pip install --quiet -r $(2) && cp $(2) $(1); }
+
+lint-tools:
+	@Deploy/install-packages.sh lint
+	@$(call venv,.build/lint,Tests/System/Lint/requirements.txt)
 
 test-tools: deps pages
 	@Deploy/install-packages.sh shells
 	@Deploy/install-packages.sh browser
-	@cmp -s Tests/System/Web/requirements.txt .build/web/requirements.txt || { python3 -m venv .build/web \
-	  && .build/web/bin/pip install --quiet -r Tests/System/Web/requirements.txt && cp Tests/System/Web/requirements.txt .build/web; }
+	@$(call venv,.build/web,Tests/System/Web/requirements.txt)

@@ -9,11 +9,6 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-/// Compiles a module as a whole in debug builds too. That takes a fifth less time than file by file, and optimised code runs faster.
-let whole: [SwiftSetting] = [
-    .unsafeFlags(["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"], .when(configuration: .debug))
-]
-
 /// An asynchronous call then runs where its caller runs, which saves changes of the thread. For all modules that work on requests.
 let onCallersThread: [SwiftSetting] = [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]
 
@@ -26,11 +21,6 @@ let staticLibraries: [LinkerSetting] =
         .unsafeFlags(["-static-stdlib", "-Xlinker", "--no-export-dynamic"]), .linkedLibrary("_FoundationCShims"),
         .linkedLibrary("_FoundationCollections"), .linkedLibrary("swiftSynchronization"),
     ]
-
-/// Core and the simulator are optimised in debug builds too, because the tests simulate hours of a pool. To debug them, set
-/// `OVM_DEBUG_CORE=1` for the build.
-let fast: [SwiftSetting] =
-    Context.environment["OVM_DEBUG_CORE"] == nil ? whole + [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
 /// `OVM_XEN_HEADERS=FOLDER` builds for the Xen of another Debian release. The folder has the `usr/include` of its unpacked libxen-dev.
 /// Only the modules that see Xen's headers get this setting, so only they are compiled again.
@@ -86,22 +76,21 @@ func module(
 func tests(of name: String, alsoImport: [String] = [], exclude: [String] = [], settings: [SwiftSetting] = []) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: dependencies([name] + alsoImport), path: "Tests/\(name)Tests", exclude: exclude,
-        swiftSettings: strict + whole + settings)
+        swiftSettings: strict + settings)
 }
 
 let core: [Target] = [
-    module("PoolModel", layer: "Core", settings: fast),
-    module("RaftCore", layer: "Core", mayImport: ["PoolModel", "DequeModule"], settings: fast),
-    module("Placement", layer: "Core", mayImport: ["PoolModel"], settings: fast),
-    module("MachineLifecycle", layer: "Core", mayImport: ["PoolModel"], settings: fast),
+    module("PoolModel", layer: "Core"),
+    module("RaftCore", layer: "Core", mayImport: ["PoolModel", "DequeModule"]),
+    module("Placement", layer: "Core", mayImport: ["PoolModel"]),
+    module("MachineLifecycle", layer: "Core", mayImport: ["PoolModel"]),
     module(
-        "PoolStateMachine", layer: "Core", mayImport: ["PoolModel", "Placement", "MachineLifecycle", "VMConfigFile", "DequeModule"],
-        settings: fast),
-    module("Leases", layer: "Core", mayImport: ["PoolModel"], settings: fast),
-    module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"], settings: fast),
+        "PoolStateMachine", layer: "Core", mayImport: ["PoolModel", "Placement", "MachineLifecycle", "VMConfigFile", "DequeModule"]),
+    module("Leases", layer: "Core", mayImport: ["PoolModel"]),
+    module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"]),
     module(
         "AgentCore", layer: "Core", mayImport: ["PoolModel", "Leases", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
-        exclude: ["Leasing/DESIGN.md"], settings: fast),
+        exclude: ["Leasing/DESIGN.md"]),
 ]
 
 let ports: [Target] = [
@@ -286,7 +275,7 @@ let services: [Target] = [
             "DequeModule",
         ],
         // Checks for overlapping access take 4 % of a simulation. This module changes no pool, and a debug build keeps the checks.
-        settings: fast + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
+        settings: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
 ]
 
 let executables: [Target] = [
@@ -304,7 +293,10 @@ let executables: [Target] = [
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
         linkerSettings: staticLibraries
-    )
+    ),
+    .executableTarget(
+        name: "CoreBenchmark", dependencies: ["Placement", "PoolModel", "PoolStateMachine"], path: "Tests/System/Benchmarks/CoreBenchmark",
+        swiftSettings: strict),
 ]
 
 let testTargets: [Target] = [
@@ -403,8 +395,8 @@ let testTargets: [Target] = [
             "NIOPosix",
             "NIOHTTP1",
         ]),
-        path: "Tests/EndToEndTests", swiftSettings: strict + whole),
-    .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict + whole),
+        path: "Tests/EndToEndTests", swiftSettings: strict),
+    .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict),
 ]
 
 /// The fuzz targets that need the modules of the whole pool. Tests/System/Fuzzing/fuzz.sh sets `OVM_FUZZ=1` for them.

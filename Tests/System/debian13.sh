@@ -10,7 +10,8 @@ root=$PWD/.build/debian13
 # These are make, git, and the packages that Swift's own instructions name.
 Deploy/make-debian.sh 13 "$root" --variant=apt --dpkgopt=force-unsafe-io \
   --include=make,git,ca-certificates,binutils,gcc,libc6-dev,libstdc++-14-dev,libcurl4t64,libedit2,libncurses6,libsqlite3-0,libxml2,libz3-4
-mkdir "$root/ovm"
+# The lint needs the history.
+git clone --quiet --no-checkout --no-hardlinks . "$root/ovm"
 git ls-files -z --cached --others --exclude-standard | tar --null --ignore-failed-read -cT - | tar -xC "$root/ovm"
 # The sandbox of imports needs a root that is a mount.
 mount --bind "$root" "$root"

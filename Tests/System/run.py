@@ -4,7 +4,8 @@
     run.py [SUITE...]     a suite is a name that this script prints, such as lint, browser or RaftCoreTests
     run.py --ci           for .ci/run: all suites, then a short check on Xen and the package under systemd
 
-It prints one line for each suite, and each failure in full. The whole output of each suite is in .build/test.
+It builds only what these suites need. It prints one line for each suite, each failure in full, and the numbers of passed and failed tests.
+The whole output of each suite is in .build/test.
 With OVM=PROGRAM, the end-to-end tests and the browser tests use that program. With NO_SKIPS=1, a skipped test gives exit status 77.
 """
 import fcntl
@@ -20,6 +21,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from commands import CANNOT_RUN, ROOT, Commands, clock
 
 LOGS = ROOT / ".build/test"
+MAKE = "make --no-print-directory"
 TESTS = ".build/debug/ovmPackageTests.xctest --testing-library swift-testing"
 PYTEST = ".build/web/bin/pytest -q -rfEs --durations=10 -p no:cacheprovider Tests/System/Web"
 # These tests only compute. They get the time that the others leave, so that no agent of a test has to wait for them.
@@ -30,6 +32,12 @@ ELSEWHERE = "--skip ServerTargetTests --skip NFSServerTests --skip writeGuestSee
 # Only a command that hangs reaches this limit.
 LIMIT_SECONDS = 3600
 PROGRESS = re.compile(r"^(◇ |✔ |↳ (Testing Library|Target Platform)|\[\d+/\d+\] )")
+LINT = """status=0
+swift format lint --strict --parallel -r Sources Tests Package.swift || status=1
+Tests/System/Lint/lint.py || status=1
+exit $status"""
+# These suites run the program.
+NEED_PROGRAM = ["browser", "releases", "reference", "EndToEndTests"]
 # The commands of --ci.
 DEBIAN = "$(. /etc/os-release && echo $VERSION_ID)"
 IMAGES = ["Tests/System/XenLab/build-image.sh", f"Tests/System/Server/images.sh container {DEBIAN}"]
@@ -51,12 +59,16 @@ class Report:
         self.lock = threading.Lock()
         self.failed = []
         self.skipped = []
+        self.passed_tests = 0
+        self.failed_tests = 0
 
     def wants(self, name):
         return not self.wanted or name in self.wanted
 
-    def run(self, name, *commands, is_computing=False, at_once=1, has_tests=False):
-        """Runs the commands of one suite. Returns whether all have succeeded."""
+    def run(self, name, *commands, is_computing=False, at_once=1, has_tests=False, is_preparation=False):
+        """Runs the commands of one suite. Returns whether all have succeeded.
+
+        A command without tests counts as one test, but a preparation counts only if it fails."""
         began = time.monotonic()
 
         def run_one(number):
@@ -78,15 +90,25 @@ class Report:
                 print_failure(status, output)
             if failures:
                 self.failed.append(name)
-            for _, output in results:
+            for result, count in zip(results, counts):
+                output = result[1]
                 self.skipped += [f"{name}: {line}" for line in re.findall(r"(?m)^(?:➜|SKIPPED) (.*)", output)]
+                failed = max(1, count_failed_tests(output)) if result in failures else 0
+                self.failed_tests += failed
+                self.passed_tests += max(0, (count if has_tests else not is_preparation) - failed)
         return not failures
 
 
 def count_tests(output):
-    """The number of tests in the last line of Swift Testing, pytest or unittest."""
-    swift = re.findall(r"(?m)^(?:. Test run with|Ran) (\d+) test", output)
-    return sum(map(int, swift or re.findall(r"\b(\d+) (?:passed|failed)\b(?=.* in [\d.]+s)", output)))
+    """The number of tests that have run, by the last line of Swift Testing, pytest or unittest."""
+    if totals := re.findall(r"(?m)^(?:. Test run with|Ran) (\d+) test", output):
+        return sum(map(int, totals)) - len(re.findall(r"(?m)^➜ Test ", output))
+    return sum(map(int, re.findall(r"\b(\d+) (?:passed|failed)\b(?=.* in [\d.]+s)", output)))
+
+
+def count_failed_tests(output):
+    """Swift Testing, pytest and unittest each print one line for a test that has failed."""
+    return len(re.findall(r"(?m)^(?:✘ Test (?!run with |case passing ).* failed after |FAILED \S+::|(?:FAIL|ERROR): test)", output))
 
 
 def print_failure(status, output):
@@ -114,22 +136,27 @@ def end_to_end_commands():
 
 def run_suites(report, modules, small, browser, is_ci):
     modules = [name for name in modules if report.wants(name)]
-    needs_pages = any(map(report.wants, ["browser", "web-types", "WebPagesTests", "APIServerTests", "EndToEndTests"]))
-    if not report.run("packages", f"make --no-print-directory {'test-tools' if needs_pages else 'deps'}"):
+    needs_pages = any(map(report.wants, ["browser", "web-types", "reference", "WebPagesTests", "APIServerTests", "EndToEndTests"]))
+    tools = ["test-tools" if needs_pages else "deps"] + ["lint-tools"] * any(map(report.wants, ["lint", "lint-checks"]))
+    if not report.run("packages", f"{MAKE} {' '.join(tools)}", is_preparation=True):
         return
     cores = len(os.sched_getaffinity(0))
     with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(cores) as waiting:
-        # The modules of Core are compiled one after the other. These commands use the core that is idle then.
-        runs = [computing.submit(report.run, "images", *IMAGES, is_computing=True)] if is_ci else []
-        beside = [computing.submit(report.run, name, command, is_computing=True) for name, command in small.items() if report.wants(name)]
-        if (modules or report.wants("browser") or report.wants("releases")) and not report.run("build", "make --no-print-directory program"):
+        # These commands use the time that the build leaves.
+        runs = [computing.submit(report.run, "images", *IMAGES, is_computing=True, is_preparation=True)] if is_ci else []
+        beside = [computing.submit(report.run, name, command, is_computing=True, has_tests=name not in ("lint", "web-types"))
+                  for name, command in small.items() if report.wants(name)]
+        if any(map(report.wants, NEED_PROGRAM)) and not report.run("build", f"{MAKE} program", is_preparation=True):
             computing.shutdown(cancel_futures=True)
             return
-        # The browser needs only the program, so it runs while the tests are compiled.
+        # These need only the program, so they run while the tests are compiled.
         runs += [screen.submit(report.run, name, command, has_tests=True) for name, command in browser.items() if report.wants(name)]
         if report.wants("releases"):
             runs.append(waiting.submit(report.run, "releases", 'Tests/System/Releases/pool.py "$OVM"'))
-        if modules and report.run("build-tests", "make --no-print-directory test-program", is_computing=True):
+        if report.wants("reference"):
+            runs.append(waiting.submit(report.run, "reference", "Tests/System/Manual/test_manual.py", has_tests=True))
+        chosen = f"OVM_TESTS='{' '.join(modules)}' " if report.wanted else ""
+        if modules and report.run("build-tests", f"{chosen}{MAKE} test-program", is_computing=True, is_preparation=True):
             for name in COMPUTING:
                 if name in modules:
                     beside.append(computing.submit(report.run, name, swift_tests(rf"{name}\."), is_computing=True, has_tests=True))
@@ -140,7 +167,7 @@ def run_suites(report, modules, small, browser, is_ci):
                     runs.append(waiting.submit(report.run, name, swift_tests(rf"{name}\."), has_tests=True))
         wait(runs)
         # No test uses the program any more, so it can be linked again. The tests that only compute go on beside Xen.
-        if is_ci and not report.failed and report.run("static-program", STATIC_PROGRAM):
+        if is_ci and not report.failed and report.run("static-program", STATIC_PROGRAM, is_preparation=True):
             runs += [waiting.submit(report.run, name, command) for name, command in ON_SERVERS.items()]
         for run in runs + beside:
             run.result()
@@ -151,7 +178,8 @@ def main(arguments):
     wanted = [] if is_ci else arguments
     modules = sorted(folder.name for folder in (ROOT / "Tests").glob("*Tests"))
     small = {
-        "lint": "swift format lint --strict -r Sources Tests Package.swift",
+        "lint": LINT,
+        "lint-checks": "Tests/System/Lint/test_lint.py",
         "web-types": "Sources/WebUI/types/generate.py && tsc --project Sources/WebUI",
         "chaos-judge": "python3 Tests/System/Chaos/test_judge.py",
         "formats": "Tests/System/Releases/test_formats.py",
@@ -159,15 +187,11 @@ def main(arguments):
         "test-runners": "python3 Tests/System/test_runners.py",
     }
     browser = {"browser": PYTEST}
-    names = [*small, *browser, "releases", *modules]
+    names = [*small, *browser, "releases", "reference", *modules]
     if unknown := [name for name in wanted if name not in names]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
-    if wanted:
-        print("A Swift test or a browser test needs the build first. It takes up to 20 minutes on two cores after a change of Core.")
-    elif (ROOT / ".build/debug/ovmPackageTests.xctest").exists():
-        print("This takes about 18 minutes on two cores, and the time to build your changes.")
-    else:
-        print(f"This takes about {25 if (ROOT / '.build/debug/ovm').exists() else 35} minutes on two cores, and twice as long on slow ones.")
+    if not wanted:
+        print("This takes about 20 minutes on two cores after `make demo`, and twice as long on slow ones.")
 
     LOGS.parent.mkdir(exist_ok=True)
     lock = open(LOGS.with_suffix(".lock"), "w")
@@ -192,8 +216,12 @@ def main(arguments):
         # After a failed build, the suites that need it have not run either.
         again = " ".join(report.failed if set(report.failed) <= set(names) else wanted)
         repeat = ".ci/run" if is_ci and not again else f"make test SUITES='{again}'"
-        sys.exit(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: {repeat}")
-    print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
+        print(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: {repeat}")
+    else:
+        print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
+    print(f"{report.passed_tests} passed, {report.failed_tests} failed")
+    if report.failed:
+        sys.exit(1)
     if report.skipped and os.environ.get("NO_SKIPS"):
         sys.exit(CANNOT_RUN)
 

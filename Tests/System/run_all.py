@@ -1,158 +1,96 @@
 #!/usr/bin/env python3
-"""The command `make test-all`: runs the suites of suites.toml, and writes their results to docs/reference/tested.md.
+"""The command `make test-all`: runs the suites of suites.toml. Their logs and their results are in .build/test-all.
 
-    run_all.py                  all suites that have not passed yet with the present files
-    run_all.py SUITE...         these suites, also if they have passed
-    run_all.py --show SUITE...  the same with their output on the terminal; tested.md does not change
+    run_all.py                  the short size: those of its suites that have not passed yet with the present files
+    run_all.py release          all suites in full: those that have not passed yet with the present program
+    run_all.py SUITE...         these suites, also if they have passed; `fencing:short` is the short form of `fencing`
+    run_all.py --show SUITE...  the same with their output on the terminal, and without a result
 
-A variable such as PARTS makes a suite smaller. The page gets no result of such a run.
+A variable such as PARTS makes a suite smaller. Such a run has no result either.
 """
-import contextlib
-import fcntl
-import hashlib
-import json
 import os
-import re
-import subprocess
+import shlex
 import sys
 import tempfile
+import threading
 import time
-import tomllib
+from concurrent.futures import ThreadPoolExecutor
 
+import suites as catalogue
 from commands import CANNOT_RUN, ROOT, TIMED_OUT, Commands, clock
+from suites import LOGS, PASSED
 
-PAGE = ROOT / "docs/reference/tested.md"
-LOGS = ROOT / ".build/test-all"
-# The suites that have run, each with the digest of the files and its result.
-PROGRESS = LOGS / "progress.json"
-# With one of these variables, a suite does something else than its line of the page says.
+# With one of these variables, a suite does something else than its text says.
 VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVERS", "PROFILE", "SHORT", "ROUNDS", "RESTRICTED", "EXAMPLES",
               "CROWDS", "MIGRATIONS", "OTHERS", "MEBIBYTES", "BOUND", "PYTEST_ADDOPTS", "OVM_TESTS", "OVM_PAGES", "OVM_HOSTILE_INPUTS",
-              "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "RELEASE", "MEASURE"]
-PASSED = "passed"
-# The files that make the program, its packages and the ISO file, as paths for git.
-PROGRAM = ["Sources", "Deploy", "Package.swift", "Makefile", ":!*.md", ":!Deploy/install-packages.sh"]
-HEAD = """# What was tested
-
-`make test-all` writes this page. Each line is the last run of one suite. A `+` after the commit means that some files differed from it, at
-the start or at the end of the run. The time is in minutes and seconds, without the builds that come before the suite.
-
-No suite uses real hardware. "On Xen" means real Xen 4.17 in emulated servers, unless the line names another release.
-The [limits](limits.md#what-no-suite-tries) name what no suite tries.
-
-{summary}
-
-| suite | what it proves | commit | result | time |
-|---|---|---|---|---|
-"""
+              "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "RELEASE", "MEASURE", "SEEDS", "RELEASED", "PROGRAMS"]
 
 
-def git(*arguments):
-    return subprocess.run(["git", *arguments], cwd=ROOT, check=True, capture_output=True, text=True).stdout
-
-
-def present_files():
-    """Returns a digest of all files that a suite could use, and the name of their commit. The page of the results does not count."""
-    others = ["--", ".", f":!{PAGE.relative_to(ROOT)}"]
-    digest = hashlib.sha256()
-    for name in sorted(set(git("ls-files", "-z", "--cached", "--others", "--exclude-standard", *others).split("\0"))):
-        if (ROOT / name).is_file():
-            digest.update(name.encode() + hashlib.sha256((ROOT / name).read_bytes()).digest())
-    return digest.hexdigest(), git("rev-parse", "--short=8", "HEAD").strip() + ("+" if git("status", "--porcelain", *others) else "")
-
-
-def read_suites():
-    return tomllib.loads((ROOT / "Tests/System/suites.toml").read_text())
-
-
-def read_progress():
-    return json.loads(PROGRESS.read_text()) if PROGRESS.exists() else {}
-
-
-def remaining(suites, digest):
-    """The suites that have not run with these files, and then those that have failed."""
-    results = {name: result for name, (files, result) in read_progress().items() if files == digest}
-    return [name for name in suites if name not in results] + [name for name in suites if results.get(name, PASSED) != PASSED]
-
-
-def proves_present_program(row):
-    """Whether the row "COMMIT | RESULT | TIME" of the page has passed, and no later commit has changed the program."""
-    commit, result, _ = row.split(" | ")
-    if result != PASSED:
-        return False
-    # git fails for a commit that it does not know, and so for one with a `+`.
-    return subprocess.run(["git", "diff", "--quiet", commit, "HEAD", "--", *PROGRAM], cwd=ROOT, capture_output=True).returncode == 0
-
-
-def summary(rows):
-    """A release takes longer than one run, and may use several computers. So the page itself names the suites that are left."""
-    commit = git("log", "-1", "--format=%H", "--", *PROGRAM)[:8]
-    left = [name for name, row in rows.items() if not proves_present_program(row)]
-    text = (f"**{len(rows) - len(left)} of {len(rows)} suites have passed with the program of {commit}.** "
-            "A commit that changes only tests or documents has the same program.")
-    return text + (f" This command runs the others:\n\n    make test-all SUITES='{' '.join(left)}'" if left else "")
-
-
-def replace(path, text):
-    draft = LOGS / "draft"
-    draft.write_text(text)
-    draft.replace(path)
-
-
-@contextlib.contextmanager
-def only_writer():
-    """Several runs at once share the page and the progress."""
-    with open(LOGS / "lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        yield
-
-
-def make_due(names):
-    """Forgets the results of these suites, so that `make test-all` runs them if this run records no other."""
-    with only_writer():
-        replace(PROGRESS, json.dumps({name: entry for name, entry in read_progress().items() if name not in names}))
-
-
-def record(name, digest, commit, result, seconds):
-    """Changes the line of one suite. The other lines keep their commit and their result."""
-    if present_files()[0] != digest:
-        digest = None
-        commit = commit.rstrip("+") + "+"
-    with only_writer():
-        # A suite that was added during this run may have a line already.
-        suites = read_suites()
-        rows = dict(re.findall(r"(?m)^\| `([\w-]+)` \| [^|]* \| (.*) \|$", PAGE.read_text() if PAGE.exists() else ""))
-        rows[name] = f"{commit} | {result if result == PASSED else f'**{result}**'} | {clock(seconds)}"
-        rows = {each: rows.get(each, "- | **never run** | -") for each in suites}
-        lines = [f"| `{each}` | {suites[each]['proves']} | {row} |\n" for each, row in rows.items()]
-        replace(PAGE, HEAD.format(summary=summary(rows)) + "".join(lines))
-        replace(PROGRESS, json.dumps(read_progress() | {name: [digest, result]}))
+def needs_laboratory(suite):
+    return "laboratory" in suite.get("packages", [])
 
 
 class Runner:
     """Prepares and runs suites. Each target of make is built once."""
 
-    def __init__(self, is_shown):
+    def __init__(self, suites, is_shown, has_results):
+        self.suites = suites
         self.is_shown = is_shown
+        self.has_results = has_results
         self.commands = Commands()
+        self.digests = catalogue.present_digests()
+        self.commit = catalogue.git("describe", "--always", "--dirty=+", "--abbrev=8", "--exclude=*").strip()
         self.built = {}
+        self.prepared = {}
+        self.results = {}
+        self.screen = threading.Lock()
 
-    def run(self, name, suite):
-        """Returns the result, its seconds, and the file with the output that explains it."""
+    def run_lanes(self, lanes):
+        """Runs the suites of each lane one after the other, and the lanes side by side."""
+        if len(lanes) > 1:
+            # A build would take the time of the other lane's servers.
+            for name in sum(lanes, []):
+                self.prepare(name)
+        with ThreadPoolExecutor(len(lanes)) as workers:
+            list(workers.map(lambda lane: [self.run(name) for name in lane], lanes))
+
+    def prepare(self, name):
+        """Builds and installs what the suite needs. Returns None, or the result of a suite that cannot begin."""
+        if name not in self.prepared:
+            suite = self.suites[name]
+            installs = [f"Deploy/install-packages.sh {purpose}" for purpose in suite.get("packages", [])]
+            installs += ["Tests/System/XenLab/build-image.sh"] * needs_laboratory(suite)
+            if not all(map(self.build, suite.get("needs", ["release"]))):
+                self.prepared[name] = "not built"
+            elif installs and self.command("\n".join(installs), LOGS / f"{name}.log", minutes=10) != 0:
+                self.prepared[name] = "could not run"
+            else:
+                self.prepared[name] = None
+        return self.prepared[name]
+
+    def run(self, name):
+        suite = self.suites[name]
         log = LOGS / f"{name}.log"
-        installs = [f"Deploy/install-packages.sh {purpose}" for purpose in suite.get("packages", [])]
-        if "laboratory" in suite.get("packages", []):
-            installs.append("Tests/System/XenLab/build-image.sh")
-        if installs and self.command("\n".join(installs), log, minutes=10) != 0:
-            return "could not run", 0, log
+        result = self.prepare(name)
         began = time.monotonic()
-        status = self.command(suite["run"], log, suite["minutes"])
-        result = {0: PASSED, CANNOT_RUN: "could not run", TIMED_OUT: "timed out"}.get(status, "failed")
-        return result, time.monotonic() - began, log
+        if not result:
+            exports = "".join(f"export {key}={shlex.quote(str(value))}\n" for key, value in suite.get("variables", {}).items())
+            status = self.command(exports + suite["run"], log, suite["minutes"])
+            result = {0: PASSED, CANNOT_RUN: "could not run", TIMED_OUT: "timed out"}.get(status, "failed")
+        seconds = time.monotonic() - began
+        if self.commands.is_stopped:
+            return
+        self.results[name] = result
+        with self.screen:
+            print(f"{'ok' if result == PASSED else 'FAIL':4}  {name:22}{clock(seconds):>7}  {result}")
+            if result not in (PASSED, "not built"):
+                self.print_failure(log)
+        if self.has_results:
+            catalogue.record(name, self.digests, self.commit, result, seconds)
 
     def build(self, target):
         """Returns whether the target is built. Prints a failure once."""
-        if target not in self.built:
+        if target not in self.built and not self.commands.is_stopped:
             print(f"Building: make {target}")
             log = LOGS / f"make-{target}.log"
             script = f"make --no-print-directory {target}"
@@ -161,7 +99,7 @@ class Runner:
             self.built[target] = self.command(script, log, minutes=60) == 0
             if not self.built[target]:
                 self.print_failure(log)
-        return self.built[target]
+        return self.built.get(target, False)
 
     def print_failure(self, log):
         if self.is_shown or self.commands.is_stopped:
@@ -174,50 +112,60 @@ class Runner:
         return self.commands.run(script, None if self.is_shown else log, 3600 + 5 * 60 * minutes)
 
 
-def main(arguments):
-    suites = read_suites()
-    wanted = [name for name in arguments if name != "--show"]
+def plan(wanted):
+    """Returns all suites by their names, and the lanes of those that are to run."""
+    full, short = catalogue.full_suites(), catalogue.short_suites()
+    suites = full | short
+    if not wanted:
+        # There is only one laboratory. Most other suites wait for timeouts, so they run beside it.
+        names = catalogue.remaining(short, "files")
+        return suites, [[name for name in names if needs_laboratory(suites[name]) == is_on_xen] for is_on_xen in (False, True)]
+    if wanted == ["release"]:
+        return suites, [catalogue.remaining(full, "program")]
     if unknown := [name for name in wanted if name not in suites]:
-        sys.exit(f"There is no suite {unknown[0]}. Run `make test-all SUITES=NAME` with one of: {' '.join(suites)}")
+        sys.exit(f"There is no suite {unknown[0]}. Run `make test-all` with SUITES=release, or with some of: {' '.join(sorted(suites))}")
+    return suites, [list(dict.fromkeys(wanted))]
+
+
+def main(arguments):
+    is_shown = "--show" in arguments
+    wanted = [name for name in arguments if name != "--show"]
+    suites, lanes = plan(wanted)
+    names = sum(lanes, [])
+    if not names:
+        print("These suites have all passed, and nothing has changed since. To run one again: make test-all SUITES=NAME")
+        return
+    print(f"To run: {' '.join(names)}")
+    minutes = max(sum(suites[name]["minutes"] for name in lane) for lane in lanes)
+    print(f"This takes about {minutes} min on two cores, and the time for the builds.")
+    variations = [name for name in VARIATIONS if os.environ.get(name)]
+    if variations and not is_shown:
+        print(f"{variations[0]} is set, so this run does not count as a result of its suites.")
+    if os.geteuid() != 0:
+        print("Most suites need root, and fail without it.")
+
     LOGS.mkdir(parents=True, exist_ok=True)
     # The suites get a copy of the program, so a build during the run does not change it.
     copy = tempfile.TemporaryDirectory(prefix="ovm-program-")
     os.chmod(copy.name, 0o755)
     os.environ["OVM"] = f"{copy.name}/ovm"
-    digest, commit = present_files()
-    names = wanted or remaining(suites, digest)
-    if not names:
-        print("All suites have passed with the present files. To run one again: make test-all SUITES=NAME")
-        return
-    print(f"To run: {' '.join(names)}")
-    print(f"This takes about {sum(suites[name]['minutes'] for name in names)} min on two cores, and the time for the builds.")
+    # A suite is due again if this run records no result for it.
+    for name in names:
+        catalogue.forget(name)
+    began = time.monotonic()
+    runner = Runner(suites, is_shown, has_results=not is_shown and not variations)
+    runner.run_lanes(lanes)
 
-    variations = [name for name in VARIATIONS if os.environ.get(name)]
-    if variations and "--show" not in arguments:
-        print(f"{variations[0]} is set, so {PAGE.relative_to(ROOT)} gets no result of this run.")
-    if os.geteuid() != 0:
-        print("Most suites need root, and fail without it.")
-    make_due(names)
-
-    runner = Runner(is_shown="--show" in arguments)
-    failed = []
-    for place, name in enumerate(names):
-        is_built = all(map(runner.build, suites[name].get("needs", ["release"])))
-        result, seconds, log = runner.run(name, suites[name]) if is_built else ("not built", 0, None)
-        if runner.commands.is_stopped:
-            rest = f" SUITES='{' '.join(names[place:])}'" if wanted else ""
-            sys.exit(f"The suite {name} was interrupted." + ("" if runner.is_shown else f" Go on with: make test-all{rest}"))
-        print(f"{'ok' if result == PASSED else 'FAIL':4}  {name:16}{clock(seconds):>7}  {result}")
-        if result != PASSED:
-            failed.append(name)
-        if not is_built:
-            continue
-        if result != PASSED:
-            runner.print_failure(log)
-        if not runner.is_shown and not variations:
-            record(name, digest, commit, result, seconds)
+    if runner.commands.is_stopped:
+        left = wanted if wanted in ([], ["release"]) else [name for name in names if runner.results.get(name) != PASSED]
+        rest = f" SUITES='{' '.join(left)}'" if left else ""
+        sys.exit("The run was interrupted." + ("" if is_shown else f" Go on with: make test-all{rest}"))
+    failed = [name for name in names if runner.results[name] != PASSED]
+    print(f"This took {clock(time.monotonic() - began)}, with the builds.")
     if failed:
-        sys.exit(f"Not passed: {', '.join(failed)}. After a fix, run: make test-all SUITES='{' '.join(failed)}'")
+        print(f"Not passed: {', '.join(failed)}. After a fix, run: make test-all SUITES='{' '.join(failed)}'")
+    print(f"{len(names) - len(failed)} passed, {len(failed)} failed")
+    sys.exit(1 if failed else 0)
 
 
 if __name__ == "__main__":

@@ -2,8 +2,8 @@
 """A runner that calls a failure green would hide every other test. So these tests plant failures in a small repository."""
 import contextlib
 import io
+import json
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -20,10 +20,10 @@ import instructions
 class AllSuites(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in "Tests/System", "docs/reference", ".build":
+        for folder in "Tests/System/Releases", ".build":
             (self.root / folder).mkdir(parents=True)
-        for name in "run_all.py", "commands.py":
-            shutil.copy(Path(__file__).parent / name, self.root / "Tests/System")
+        for name in "run_all.py", "commands.py", "suites.py", "Releases/seal.py":
+            shutil.copy(Path(__file__).parent / name, self.root / "Tests/System" / name)
         (self.root / ".gitignore").write_text(".build\n__pycache__\n")
         (self.root / "Makefile").write_text("good:\nbroken:\n\tfalse\n")
         subprocess.run(["git", "init", "-q"], cwd=self.root, check=True)
@@ -32,19 +32,20 @@ class AllSuites(unittest.TestCase):
     def commit(self):
         subprocess.run("git add -A && git -c user.name=a -c user.email=a@example.org commit -q -m a", shell=True, cwd=self.root, check=True)
 
-    def define(self, needs="good", **scripts):
-        text = "".join(f"[{name}]\nproves = 'A fact.'\nminutes = 1\nneeds = ['{needs}']\nrun = '''echo {name} >>.build/ran\n{script}'''\n"
-                       for name, script in scripts.items())
+    def define(self, needs="good", keys={}, **scripts):
+        """A suite is in the short size, unless it has other keys."""
+        text = "".join(f"[{name}]\nproves = 'A fact.'\nminutes = 1\nneeds = ['{needs}']\n{keys.get(name, 'short = {}')}\n"
+                       f"run = '''echo {name}${{PARTS:+=$PARTS}} >>.build/ran\n{script}'''\n" for name, script in scripts.items())
         (self.root / "Tests/System/suites.toml").write_text(text)
 
     def run_all(self, *names, **variables):
-        """Returns the exit status, the suites that ran, and the results on the page."""
+        """Returns the exit status, the suites that ran, and all stored results."""
         ran = self.root / ".build/ran"
         ran.write_text("")
         status = subprocess.run([self.root / "Tests/System/run_all.py", *names], capture_output=True,
                                 env={"PATH": os.environ["PATH"], **variables}).returncode
-        rows = re.findall(r"(?m)^\| `(\w+)` \|.*\| \**([a-z ]+?)\** \| [-\d:]+ \|$", (self.root / "docs/reference/tested.md").read_text())
-        return status, ran.read_text().split(), dict(rows)
+        results = json.loads((self.root / ".build/test-all/results.json").read_text())
+        return status, ran.read_text().split(), {name: run["result"] for name, run in results.items()}
 
     def test_only_a_suite_that_ran_well_is_a_success(self):
         self.define(a="true", b="exit 77", c="false | cat\ntrue")
@@ -55,11 +56,11 @@ class AllSuites(unittest.TestCase):
         self.define(a="false")
         self.run_all()
         self.define(needs="broken", a="true")
-        self.assertEqual(self.run_all(), (1, [], {"a": "failed"}))
+        self.assertEqual(self.run_all(), (1, [], {"a": "not built"}))
 
     def test_it_goes_on_after_an_interruption(self):
         self.define(a="true", b="[ -e .build/again ] || { touch .build/again; kill -TERM $PPID; }", c="true")
-        self.assertEqual(self.run_all(), (1, ["a", "b"], {"a": "passed", "b": "never run", "c": "never run"}))
+        self.assertEqual(self.run_all(), (1, ["a", "b"], {"a": "passed"}))
         self.assertEqual(self.run_all(), (0, ["b", "c"], {"a": "passed", "b": "passed", "c": "passed"}))
         self.assertEqual(self.run_all()[:2], (0, []))
 
@@ -73,7 +74,7 @@ class AllSuites(unittest.TestCase):
     def test_a_part_of_a_suite_is_no_proof(self):
         self.define(a="true", b="true")
         self.run_all("a")
-        self.assertEqual(self.run_all("b", PARTS="one"), (0, ["b"], {"a": "passed", "b": "never run"}))
+        self.assertEqual(self.run_all("b", PARTS="one"), (0, ["b=one"], {"a": "passed"}))
         self.assertEqual(self.run_all()[:2], (0, ["b"]))
 
     def test_a_suite_is_due_after_a_run_without_a_result(self):
@@ -91,32 +92,70 @@ class AllSuites(unittest.TestCase):
         (self.root / "new.swift").unlink()
         self.assertEqual(self.run_all()[:2], (0, ["a"]))
 
-    def left_for_release(self):
-        return re.findall(r"SUITES='(.*)'", (self.root / "docs/reference/tested.md").read_text())
+    def test_a_document_makes_no_suite_due(self):
+        self.define(a="true")
+        self.run_all()
+        (self.root / "README.md").write_text("")
+        self.assertEqual(self.run_all()[:2], (0, []))
 
-    def test_the_page_names_the_suites_that_have_not_passed_with_the_program(self):
-        self.define(a="true", b="true", c="false", d="true")
+    def test_the_short_size_proves_no_whole_suite(self):
+        self.define(keys={"b": "short = { variables = { PARTS = 'one' } }", "c": ""}, a="true", b="true", c="true")
+        self.assertEqual(self.run_all(), (0, ["a", "b=one"], {"a": "passed", "b:short": "passed"}))
+        self.assertEqual(self.run_all("release")[:2], (0, ["b", "c"]))
+        self.assertEqual(self.run_all("b:short")[:2], (0, ["b=one"]))
+
+    def test_the_other_suites_run_beside_one_laboratory(self):
+        for name in "Deploy/install-packages.sh", "Tests/System/XenLab/build-image.sh":
+            (self.root / name).parent.mkdir(exist_ok=True)
+            (self.root / name).touch(0o755)
+        os.mkfifo(self.root / ".build/meeting")
+        on_xen = "short = {}\npackages = ['laboratory']"
+        self.define(keys={"b": on_xen, "c": on_xen}, a="timeout 60 cat .build/meeting",
+                    b="timeout 60 tee .build/meeting\ntouch .build/ended", c="[ -e .build/ended ]\nfalse")
+        self.assertEqual(self.run_all()[::2], (1, {"a": "passed", "b": "passed", "c": "failed"}))
+
+    def seal(self):
+        return subprocess.run([self.root / "Tests/System/Releases/seal.py"], capture_output=True, text=True).stderr
+
+    def test_a_release_needs_each_suite_with_its_program(self):
+        release = self.root / "Tests/Releases/0.2.0"
+        release.mkdir(parents=True)
+        self.define(a="true", b="false")
         self.commit()
-        self.run_all("a", "c")
-        self.assertEqual(self.left_for_release(), ["b c d"])
+        self.run_all("release")
+        self.assertIn("with this program: b.", self.seal())
 
-        self.define(a="true", b="true", c="true", d="true")
-        self.commit()
-        self.run_all("b", "c", "d")
-        self.assertEqual(self.left_for_release(), [])
-
+        self.define(a="true", b="true")
+        self.assertEqual(self.run_all("release")[:2], (0, ["b"]))
         (self.root / "Package.swift").write_text("")
-        self.run_all("a")
+        self.assertIn("Commit them first", self.seal())
         self.commit()
-        self.run_all("b")
-        self.assertEqual(self.left_for_release(), ["a c d"])
+        self.assertIn("with this program: a b.", self.seal())
+        self.assertEqual(list(release.iterdir()), [])
+
+        self.assertEqual(self.run_all("release")[:2], (0, ["a", "b"]))
+        self.assertEqual(self.seal(), "")
+        head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.root, text=True)
+        self.assertEqual((release / "commit").read_text(), head)
+        self.assertIn(f"| `b` | {head[:8]} |", (release / "results.md").read_text())
+        self.assertIn("must lack the file", self.seal())
 
 
 class OneSuite(unittest.TestCase):
     def result(self, *commands):
         run.LOGS = Path(self.enterContext(tempfile.TemporaryDirectory()))
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            return run.Report([]).run("a", *commands, has_tests=True), output.getvalue()
+            self.report = run.Report([])
+            return self.report.run("a", *commands, has_tests=True), output.getvalue()
+
+    def test_the_last_line_counts_each_test(self):
+        swift = """➜ Test "a" skipped.\n✘ Test "b" recorded an issue\n✘ Test "b" with 2 test cases failed after 1 seconds with 2 issues.
+✘ Suite "s" failed after 1 seconds.\n✘ Test run with 5 tests in 1 suite failed after 1 seconds."""
+        pytest = "FAILED a.py::test_a[x y] - no\nFAILED a.py::test_a[x z] - no\n2 failed, 3 passed in 1.0s"
+        for command, counts in [(f"echo '{swift}'; false", (3, 1)), (f"echo '{pytest}'; false", (3, 2)), ("kill -ABRT $$", (0, 1)),
+                                ("echo 'Ran 2 tests in 0.1s'", (2, 0))]:
+            self.result(command)
+            self.assertEqual((self.report.passed_tests, self.report.failed_tests), counts, command)
 
     def test_a_success_has_one_line(self):
         has_passed, output = self.result("echo noise; echo '✔ Test run with 3 tests in 1 suite passed'", "echo '4 passed in 0.1s'")

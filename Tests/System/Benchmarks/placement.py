@@ -71,7 +71,8 @@ def main():
     parser.add_argument("--peers", action="store_true")
     parser.add_argument("--json")
     arguments = parser.parse_args()
-    command = ["swift", "run", "-c", "release", "--package-path", f"{ROOT}/Tests/System/Quick", "--scratch-path", f"{ROOT}/.build-check", "CoreBenchmark"]
+    subprocess.run(["make", "--no-print-directory", "-C", ROOT, "core-benchmark"], check=True, stdout=sys.stderr)
+    command = [f"{ROOT}/.build/release/CoreBenchmark"]
     figures = json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout)
     print(f"choice of a server among {SERVERS:,} with {MACHINES:,} virtual machines: {figures['place_microseconds'] / 1000:.2f} ms")
     if arguments.peers:

@@ -24,6 +24,7 @@ class Upgrade:
         self.is_trial = options.trial
         self.chance = random.Random(options.seed)
         self.first_format = self.pool()["formatVersion"]
+        self.last_format = options.format
 
     def play(self):
         first = wait("a master", self.site.master)
@@ -40,11 +41,11 @@ class Upgrade:
         self.fault("isolate", first)
         self.expect_first_format(last)
         self.install(first, self.new)
+        wait(f"format {self.last_format}", lambda: self.pool()["formatVersion"] == self.last_format)
         if self.is_trial:
-            wait("the next format", lambda: self.pool()["formatVersion"] == self.first_format + 1)
             require(self.rename(last) is None, "The pool refuses the new command, although it has the new format.")
         self.fault("kill-all-agents", last)
-        if self.pool()["formatVersion"] > self.first_format:
+        if self.last_format > self.first_format:
             self.turn("go back too late", second, self.go_back_too_late)
 
     def pool(self):
@@ -122,6 +123,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("old", help="the program that founds the pool")
     parser.add_argument("new")
+    parser.add_argument("--format", type=int, required=True, help="the newest data format of the new program")
     parser.add_argument("--trial", action="store_true", help="Tests/System/Releases/trial.py has built the new program from the old one")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000))
     parser.add_argument("--profile", default="normal", choices=PROFILES)

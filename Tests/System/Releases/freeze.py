@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The command `make freeze`: writes Tests/Releases/VERSION for a version that has no tag yet."""
+"""The command `make freeze`: writes Tests/Releases/VERSION for a version that is not sealed yet."""
 import argparse, base64, copy, lzma, os, re, subprocess, sys, tempfile
 from pathlib import Path
 
@@ -63,7 +63,8 @@ def write_records(folder, release):
             samples.append(message)
     samples += list(completed(samples, present))
     pack(release / "samples.xz", "".join(f"{each.DESCRIPTOR.name} {base64.b64encode(each.SerializeToString()).decode()}\n" for each in samples))
-    pack(release / "logs.xz", "".join(file.read_text() for file in sorted(folder.glob("*.log"))))
+    for name, pattern in ("logs.xz", "*.log"), ("long-logs.xz", "*.long"):
+        pack(release / name, "".join(file.read_text() for file in sorted(folder.glob(pattern))))
 
 
 def main():
@@ -72,9 +73,11 @@ def main():
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
     options = parser.parse_args()
     version = subprocess.check_output([options.build / "ovm", "--version"], text=True).split()[0]
-    if subprocess.check_output(["git", "tag", "--list", f"v{version}"], cwd=schema.ROOT):
-        sys.exit(f"Version {version} is released, so its files never change. Raise `ProgramVersion` first.")
     release = schema.ROOT / "Tests/Releases" / version
+    if (release / "commit").exists():
+        sys.exit(f"Version {version} is released, so its files never change. Raise `ProgramVersion` first.")
+    if not re.fullmatch(r"\d+\.\d+\.\d+", version):
+        sys.exit(f"Version {version} is no release, and its format is still open. Set the release's version in `ProgramVersion` first.")
     release.mkdir(parents=True, exist_ok=True)
     if "schemas" in options.parts:
         (release / "vocabulary.txt").write_text("\n".join(schema.vocabulary()) + "\n")

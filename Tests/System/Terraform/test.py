@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test.py OVM TOOLS [TEST...]: tests Deploy/terraform with TOOLS/conda/bin/tofu, against a demonstration pool.
+"""test.py OVM TOOLS terraform|tofu [TEST...]: tests Deploy/terraform with that program of TOOLS/conda/bin, against a demonstration pool.
 
 TOOLS is also the home folder, so the libraries of the provider stay there for the next run.
 """
@@ -21,7 +21,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 OVM = Path(sys.argv.pop(1)).resolve()
 TOOLS = Path(sys.argv.pop(1)).resolve()
-TOFU = TOOLS / "conda/bin/tofu"
+TOFU = TOOLS / "conda/bin" / sys.argv.pop(1)
 FOLDER = Path(tempfile.mkdtemp(prefix="ovm-terraform-"))
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMYcuxBIHDIKi2eEeq5V1NLG0EwH6qb74QuKR8kWTQB8 anna"
 ANNA = FOLDER / "anna.json"
@@ -54,6 +54,8 @@ def setUpModule():
     # pip finds the user's settings there.
     os.environ.setdefault("XDG_CONFIG_HOME", str(Path.home() / ".config"))
     os.environ.update(HOME=str(TOOLS), OVM_POOL=f"{FOLDER}/pool/pool.json", TF_CLI_ARGS="-no-color", TF_INPUT="0")
+    # Terraform would ask its maker for a newer version.
+    os.environ["CHECKPOINT_DISABLE"] = "1"
     run(ROOT / "Deploy/terraform/install.sh")
     del os.environ["XDG_CONFIG_HOME"]
     (TOOLS / ".ssh").mkdir(exist_ok=True)
