@@ -5,42 +5,57 @@ import Testing
 
 @Suite("Decisions that a data format has changed (hazard B20)")
 struct ChangedDecisionTests {
-    /// Creates a rule of the user sara, and lets her add the machine of another group and a tag.
-    private func widenRule(in pool: inout TwoGroups, named name: String) throws -> [CommandOutcome] {
-        _ = try pool.scene.createMachine("desk-\(name)", by: pool.sara)
-        let created = pool.scene.apply(.createRule(try PoolScene.rule(name, machines: ["till", "desk-\(name)"])), by: pool.sara)
+    /// The user sara creates a rule for two of her machines, and changes it.
+    private func changeOwnRule(in pool: inout TwoGroups, machine: String? = nil, tag: String? = nil) throws -> CommandOutcome {
+        let name = "desk\(pool.scene.state.appliedIndex)"
+        _ = try pool.scene.createMachine(name, by: pool.sara)
+        let created = pool.scene.apply(.createRule(try PoolScene.rule(name, machines: ["till", name])), by: pool.sara)
         guard case .done(.rule(let rule)) = created else { throw SceneError(outcome: created) }
-        let machine = RuleChange(addedMachines: [try #require(VirtualMachineName("probe"))])
-        let tag = RuleChange(addedTags: [TagSelector(key: try #require(TagKey("env")))])
-        return [machine, tag].map { pool.scene.apply(.changeRule(rule, $0), by: pool.sara) }
+        let change = RuleChange(
+            addedMachines: machine.flatMap { VirtualMachineName($0) }.map { [$0] } ?? [],
+            addedTags: tag.flatMap { TagSelector($0) }.map { [$0] } ?? [])
+        return pool.scene.apply(.changeRule(rule, change), by: pool.sara)
     }
 
     @Test("a user adds no foreign machine and no tag to a rule")
     func reviewsRuleAfterChange() throws {
         var pool = try TwoGroups()
-
-        let outcomes = try widenRule(in: &pool, named: "mine")
-
-        expectRefused(outcomes[0], .machineNotFound)
-        expectRefused(outcomes[1], .notAllowed)
-        let rule = try #require(pool.scene.state.rules.values.first)
-        #expect(rule.definition.machines.map(\.text) == ["desk-mine", "till"] && rule.definition.tags.isEmpty)
-
         _ = try pool.scene.createMachine("scale", by: pool.sara)
-        let own = RuleChange(addedMachines: [try #require(VirtualMachineName("scale"))])
-        #expect(pool.scene.apply(.changeRule(rule.id, own), by: pool.sara) == .done(.none))
+
+        expectRefused(try changeOwnRule(in: &pool, machine: "probe"), .machineNotFound)
+        expectRefused(try changeOwnRule(in: &pool, tag: "env"), .notAllowed)
+        #expect(try changeOwnRule(in: &pool, machine: "scale") == .done(.none))
+
+        let rules = pool.scene.state.rules.values.map(\.definition)
+        #expect(rules.map(\.machines.count).sorted() == [2, 2, 3] && rules.allSatisfy(\.tags.isEmpty))
     }
 
     @Test("the former decision holds until the format rises, also after a state snapshot")
     func keepsFormerDecision() throws {
         var pool = try TwoGroups(format: 1)
         pool.scene.open(PoolScene.one, format: 2)
-        #expect(try widenRule(in: &pool, named: "before") == [.done(.none), .done(.none)])
+        #expect(try changeOwnRule(in: &pool, machine: "probe") == .done(.none))
+        #expect(try changeOwnRule(in: &pool, tag: "env") == .done(.none))
 
         pool.scene.raiseFormat(to: 2)
         pool.scene.state = try PoolState(restoring: pool.scene.state.parts)
 
-        expectRefused(try widenRule(in: &pool, named: "after")[0], .machineNotFound)
+        expectRefused(try changeOwnRule(in: &pool, machine: "probe"), .machineNotFound)
+    }
+
+    @Test("advice names the servers that keep the pool on the former decisions")
+    func namesLaggingServers() throws {
+        var scene = try PoolScene(servers: 2, format: 1)
+        func advice() -> [Message] {
+            PoolAdvice(state: scene.state).findings.map(\.cause.message).filter { $0.includes(.alertUpgradeUnfinished) }
+        }
+        #expect(advice() == [])
+
+        scene.open(PoolScene.one, format: 2)
+        #expect(advice() == [.alertUpgradeUnfinished(servers: Message.naming(["beta"]))])
+
+        scene.open(PoolScene.two, format: 2)
+        #expect(advice() == [])
     }
 
     @Test("a rise repairs the state once for each decision that it passes, in the order of the table")

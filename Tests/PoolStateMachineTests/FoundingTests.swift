@@ -6,7 +6,7 @@ import Testing
 struct FoundingTests {
     @Test("the founder becomes server 1, and the first account is an administrator")
     func founds() throws {
-        let scene = try PoolScene()
+        let scene = try PoolScene(format: 1)
 
         #expect(scene.state.pool?.name == "test")
         #expect(scene.state.activeServers.map(\.id) == [PoolScene.one])

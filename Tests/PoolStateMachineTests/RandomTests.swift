@@ -6,7 +6,10 @@ import Testing
 @Suite("The pool keeps its promises for any log")
 struct RandomTests {
     /// Some fixed seeds, and one that is new each time. With the long one, a protected guest crashes and restarts on its server.
-    static let seeds: [UInt64] = Array(1...8) + [5_574_571_865_419_554_374, UInt64.random(in: .min ... .max)]
+    static let seeds: [UInt64] = chosenSeeds(1...8) + [5_574_571_865_419_554_374, UInt64.random(in: .min ... .max)]
+
+    /// The other fixed seeds. A test goes on with them until it has seen enough of its subject.
+    private static let reserve: [UInt64] = (1...8).filter { !seeds.contains($0) }
 
     @Test("random commands never break an invariant", arguments: seeds)
     func holdsInvariants(seed: UInt64) throws {
@@ -19,7 +22,7 @@ struct RandomTests {
     @Test("random commands with many suspends and resumes never break an invariant")
     func holdsInvariantsOfSavedStates() throws {
         var resumed = 0
-        for seed in Self.seeds {
+        for seed in Self.seeds + Self.reserve where Self.seeds.contains(seed) || resumed <= 10 {
             let (state, _) = try walk(RandomCommands(seed: seed, isAboutSavedStates: true), steps: 200, "about saved states, seed \(seed)")
             resumed += state.tasks.values.count { $0.kind == .resume }
         }
@@ -30,7 +33,7 @@ struct RandomTests {
     @Test("random commands in a pool with leases never break an invariant")
     func holdsInvariantsOfLeases() throws {
         var freed = 0
-        for seed in Self.seeds {
+        for seed in Self.seeds + Self.reserve where Self.seeds.contains(seed) || freed <= 3 {
             let (state, _) = try walk(RandomCommands(seed: seed), steps: 400, "about leases, seed \(seed)", in: try .protected())
             freed += state.events.events.count { $0.message.includes(.wasFenced) }
         }

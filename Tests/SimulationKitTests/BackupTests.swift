@@ -53,7 +53,7 @@ import Testing
         #expect(scene.backups.unsettled == nil && scene.currentReport.violations.isEmpty)
     }
 
-    @Test("random backups keep their promises among all faults", arguments: 1...6 as ClosedRange<UInt64>)
+    @Test("random backups keep their promises among all faults", arguments: chosenSeeds(1...6))
     func keepsPromises(seed: UInt64) {
         var settings = SimulationSettings(seed: seed, servers: 3, seconds: 12)
         settings.workload.backupMillionths = 400_000

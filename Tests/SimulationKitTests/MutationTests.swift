@@ -26,15 +26,16 @@ private enum Repository {
         var settings = SimulationSettings(seed: 1, servers: servers, seconds: 30)
         settings.protection = .on
 
-        let reports = (1...8).map { number in
+        var missing = [\SimulationCounts.freezes, \.fences, \.resets, \.killedHolders, \.haltedAgents, \.leaseStalls]
+
+        for number in 1...8 where runsAllSeeds || number <= 2 || !missing.isEmpty {
             settings.seed = UInt64(100 * servers + number)
-            return PoolSimulation(settings).run()
+            let report = PoolSimulation(settings).run()
+            #expect(report.violations == [], "seed \(report.seed) with \(servers) servers")
+            missing.removeAll { report.counts[keyPath: $0] > 0 }
         }
 
-        for report in reports { #expect(report.violations == [], "seed \(report.seed) with \(servers) servers") }
-        for event in [\SimulationCounts.freezes, \.fences, \.resets, \.killedHolders, \.haltedAgents, \.leaseStalls] {
-            #expect(reports.contains { $0.counts[keyPath: event] > 0 }, "\(event)")
-        }
+        #expect(missing.isEmpty, "\(missing)")
     }
 
     /// Faults that leave each server one way to renew its lease.

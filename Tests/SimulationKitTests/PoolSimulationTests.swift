@@ -18,7 +18,7 @@ import Testing
     func faults(servers: Int) {
         let settings = SimulationSettings(seed: 1, servers: servers, seconds: 8)
 
-        for seed in UInt64(100 * servers)..<UInt64(100 * servers + 5) {
+        for seed in chosenSeeds(UInt64(100 * servers)...UInt64(100 * servers + 4)) {
             let totals = SimulationRunner.run(seeds: seed...seed, settings: settings) { line in Issue.record("\(line)") }
 
             #expect(totals.isClean, "seed \(seed) with \(servers) servers")

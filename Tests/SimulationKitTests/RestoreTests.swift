@@ -5,7 +5,7 @@ import Testing
 @testable import SimulationKit
 
 @Suite("Restores while servers fail") struct RestoreTests {
-    @Test("random restores, attachments and tests harm no machine and leave nothing behind", arguments: UInt64(1)...3)
+    @Test("random restores, attachments and tests harm no machine and leave nothing behind", arguments: chosenSeeds(1...3))
     func survivesFaults(seed: UInt64) {
         var settings = SimulationSettings(seed: seed, servers: 3, seconds: 30)
         settings.workload.restoreMillionths = 300_000

@@ -64,7 +64,7 @@ import Testing
 
     @Test("the number of voters follows the limit after the pool has recovered from random faults")
     func holdsAmidFaults() throws {
-        for seed in UInt64(1)...8 {
+        for seed in chosenSeeds(1...8) {
             let scene = PoolSimulation(SimulationSettings(seed: seed, servers: 7, seconds: 6))
 
             let report = scene.run()

@@ -15,7 +15,8 @@ struct FormatTests {
         }
 
         let expected = [
-            "Agent+Consensus.swift", "MasterDuties.swift", "MasterDuties.swift", "ChangedDecision.swift", "PoolState+Pool.swift",
+            "Agent+Consensus.swift", "MasterDuties.swift", "MasterDuties.swift", "PoolAdvice.swift", "PoolAdvice.swift",
+            "ChangedDecision.swift", "PoolState+Pool.swift",
             "PoolState+Pool.swift", "PoolState.swift", "ServerTable+Checks.swift",
         ]
         #expect(found == expected, "Name the decision in \(Self.table), and ask `decides(by:)`.")

@@ -91,7 +91,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case authorityWanted = "authority-wanted"
     /// The pool has a new certificate authority.
     case authorityReplaced = "authority-replaced"
-    /// An alert has opened.
+    /// An alert has opened. Advice has no events.
     case alertOpened = "alert-opened"
     /// An open alert has another kind, or affects more objects.
     case alertChanged = "alert-changed"
@@ -107,7 +107,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case backupPlanRan = "backup-plan-ran"
     /// A backup has failed, or another task on a backup target.
     case backupFailed = "backup-failed"
-    /// Somebody has deleted backups.
+    /// Somebody has deleted backups, or the retention has.
     case backupDeleted = "backup-deleted"
     /// A restore has read all that is left of a disk. The event lists the holes.
     case backupSalvaged = "backup-salvaged"
@@ -131,7 +131,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case accountLocked = "account-locked"
     /// An account was unlocked.
     case accountUnlocked = "account-unlocked"
-    /// The role, the groups, the end or the external identity of an account has changed.
+    /// The role, groups, end, keys, second factor or external identity of an account has changed, or a recovery code was used.
     case accountChanged = "account-changed"
     /// A group was created.
     case groupCreated = "group-created"
@@ -149,7 +149,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case serverRenamed = "server-renamed"
     /// A server was removed from the pool.
     case serverRemoved = "server-removed"
-    /// The reported facts of a server have changed.
+    /// The reported facts of a server have changed, or updates were installed on it.
     case serverFacts = "server-facts"
     /// The master no longer reaches a server.
     case serverLost = "server-lost"
@@ -183,7 +183,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case maintenanceTaskEnded = "maintenance-task-ended"
     /// The server is shutting down, or was ordered to reboot.
     case serverGoingDown = "server-going-down"
-    /// A rolling reboot has begun, or it goes on although some machines could not leave a server.
+    /// A rolling reboot has begun, or it goes on although some machines could not return to a server.
     case poolRebooting = "pool-rebooting"
     /// A machine was created.
     case machineCreated = "vm-created"
@@ -267,7 +267,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case repositoryReady = "repository-ready"
     /// The settings of a repository have changed.
     case repositoryChanged = "repository-changed"
-    /// A repository was removed from the pool.
+    /// A repository was removed from the pool, or could not be added.
     case repositoryRemoved = "repository-removed"
     /// 80 % or 90 % of the repository's space are used, or no longer so much.
     case repositoryFilling = "repository-filling"
@@ -277,9 +277,9 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case volumeReady = "volume-ready"
     /// The content of the volume could not be made.
     case volumeFailed = "volume-failed"
-    /// The size, the approval or the owner of a volume has changed.
+    /// The name, size, approval, owner or repository of a volume changes, or its deletion has begun. Also a failed move or deletion.
     case volumeChanged = "volume-changed"
-    /// A volume was deleted.
+    /// A volume was deleted, or could not be created.
     case volumeDeleted = "volume-deleted"
     /// A template was created.
     case templateCreated = "template-created"

@@ -41,7 +41,7 @@ struct PeerMetrics: Sendable {
     static let counted = [frames, bytes, refused, dropped]
 
     private static let frames = MetricFamily("ovm_peer_frames_total", .counter, "Frames from and to other agents")
-    private static let bytes = MetricFamily("ovm_peer_bytes_total", .counter, "Bytes of these frames, before TLS")
+    private static let bytes = MetricFamily("ovm_peer_bytes_total", .counter, "Bytes of the frames from and to other agents, before TLS")
     private static let refused = MetricFamily(
         "ovm_peer_connections_refused_total", .counter, "Incoming connections that were closed before the handshake was complete")
     private static let dropped = MetricFamily(

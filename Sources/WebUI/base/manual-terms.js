@@ -11,6 +11,7 @@ const SYNONYMS = [
   ["server", "host", "node"],
   ["pool", "cluster"],
   ["account", "user"],
+  ["repository", "datastore"],
   ["backup", "back up"],
   ["login", "log in", "sign in"],
   ["rollback", "roll back", "revert"],

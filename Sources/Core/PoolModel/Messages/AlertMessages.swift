@@ -23,7 +23,7 @@ extension Message {
     /// Alert at once: protected guests have crashed or hung; the alert ends 10 minutes later, unless one has stayed in Error.
     package static let alertGuestsCrashed = Message(code: "alert-guests-crashed")
     package static let alertIsOver = Message(code: "alert-is-over")
-    /// Alert after 10 s: a server has mounted a copy of the storage with the slots.
+    /// Alert after 10 s, or 2 min while a server cannot use the slots: a server has mounted a copy of the storage with the slots.
     package static let alertLeaseOnOtherStorage = Message(code: "alert-lease-on-other-storage")
     /// Alert after 20 s: servers renew their leases only on the storage.
     package static let alertLeaseWithoutMaster = Message(code: "alert-lease-without-master")
@@ -111,6 +111,8 @@ extension Message {
     package static let alertTooManyRecipients = Message(code: "alert-too-many-recipients")
     /// Alert after 20 s: machines run as unmanaged domains.
     package static let alertUnmanagedDomains = Message(code: "alert-unmanaged-domains")
+    /// Alert after 10 s: advice: some servers have a newer data format than the pool can use yet.
+    package static let alertUpgradeUnfinished = Message(code: "alert-upgrade-unfinished")
     package static let alertWasReset = Message(code: "alert-was-reset")
     /// Alert after 5 s: the organisation's certificate ends within 14 days.
     package static let alertWebCertificateEnds = Message(code: "alert-web-certificate-ends")

@@ -6,7 +6,9 @@ struct PoolAdvice {
 
     let state: PoolState
 
-    var findings: [AlertFinding] { [idlePool, missingPlans, localTargets, missingRecipients, unfinishedMaintenance].compactMap(\.self) }
+    var findings: [AlertFinding] {
+        [idlePool, missingPlans, localTargets, missingRecipients, unfinishedMaintenance, unfinishedUpgrade].compactMap(\.self)
+    }
 
     /// Machines that have failed, or wait for their start, have other alerts.
     private var idlePool: AlertFinding? {
@@ -29,6 +31,14 @@ struct PoolAdvice {
 
     private var missingRecipients: AlertFinding? {
         state.alerts.settings.channels.isEmpty ? AlertFinding("delivery/none", .advice, .alertsGoNowhere, hold: Self.hold) : nil
+    }
+
+    /// One server that is dead, or that has never started, keeps the whole pool on the decisions of the former release.
+    private var unfinishedUpgrade: AlertFinding? {
+        let newest: Int = state.activeServers.map(\.formatVersion).max() ?? 0
+        let names: [String] = state.activeServers.filter { $0.formatVersion < newest }.map(\.name.text)
+        guard !names.isEmpty, newest > state.formatVersion else { return nil }
+        return AlertFinding("upgrade", .advice, .alertUpgradeUnfinished(servers: Message.naming(names)), hold: Self.hold)
     }
 
     private var unfinishedMaintenance: AlertFinding? {

@@ -226,6 +226,10 @@ enum AlertWords {
         Machines run outside the pool's control: {vms}.{twice? A machine that runs twice can destroy its disks.} => Shut the unmanaged \
         domains down with `xl shutdown` on their servers.[ `ovm vm show {vm}` names the server and the domain.]
         """,
+        .alertUpgradeUnfinished: """
+        The pool still lacks some fixes of its newest program. These servers have not started that program yet: {servers}. => Upgrade \
+        them, and start their agents. Remove a server that will not return[: `ovm server delete NAME`].
+        """,
         .alertWasReset: "Alert {alert} is no longer acknowledged or muted.",
         .alertWebCertificateEnds: """
         The organisation's certificate {days?expires in {days} {days>1?days|day}|has expired}. Browsers reject the web UI after its end. \
