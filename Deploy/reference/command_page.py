@@ -12,8 +12,8 @@ from typing import Any, Self
 
 from layout import page, prose, table
 
-# An option that at least this many commands have is described only once, as in `man ovm`.
-COMMON_FROM: int = 5
+# An option that at least this many commands have is described only once.
+COMMON_FROM: int = 15
 # The parser's own command, and one that only the program itself runs.
 LEFT_OUT: list[str] = ["help", "play-rehearsal"]
 INTRODUCTION: str = """\
@@ -28,25 +28,27 @@ class Argument:
     names: tuple[str, ...]
     usage: str
     meaning: str
+    values: tuple[str, ...]
     is_shown: bool
 
     @classmethod
     def read(cls, declared: dict[str, Any]) -> Self:
         names = tuple(("--" if name["kind"] == "long" else "-") + name["name"] for name in declared.get("names", []))
-        value = declared.get("valueName", "").upper()
+        # A name such as `bios|uefi` lists the values themselves.
+        value = name if "|" in (name := declared.get("valueName", "")) else name.upper()
         if names:
             usage = ", ".join(names) + (f" {value}" if declared["kind"] == "option" else "")
         else:
             usage = value + "..." * declared["isRepeating"]
             usage = f"[{usage}]" if declared["isOptional"] else usage
         sentences = [declared.get("abstract", ""), declared.get("discussion", "")]
-        if values := declared.get("allValues"):
+        if values := tuple(declared.get("allValues", [])):
             sentences.append(f"One of: {', '.join(values)}.")
         if default := declared.get("defaultValue"):
             sentences.append(f"Default: {default}.")
         if names and not declared["isOptional"]:
             sentences.append("Required.")
-        return cls(names, usage, " ".join(sentences), declared["shouldDisplay"] and not {"--help", "--version"} & set(names))
+        return cls(names, usage, " ".join(sentences), values, declared["shouldDisplay"] and not {"--help", "--version"} & set(names))
 
 
 @dataclass
@@ -108,4 +110,5 @@ def commands(program: Path) -> str:
     common = list({each.names: each for each, count in reversed(counts.most_common()) if count >= COMMON_FROM}.values())
     common.sort(key=lambda each: each.names)
     sections = (block for command in shown for block in section(command, common))
-    return page("All commands", INTRODUCTION, "## Common options", argument_table(common), *sections)
+    nouns = ([f"[`{each.path}`](#{each.path.replace(' ', '-')})", prose(each.abstract)] for each in shown if each.path.count(" ") == 1)
+    return page("All commands", INTRODUCTION, table(["command", "purpose"], nouns), "## Common options", argument_table(common), *sections)

@@ -32,7 +32,7 @@ def metrics() -> str:
     rows = []
     for name, source in sources().items():
         found = re.findall(r'MetricFamily\(\s*"(\w+)",\s*\.(\w+)(?:\([^)]*\))?,\s*"([^"\\]+)"\s*\)', source)
-        if len(found) != source.count("MetricFamily("):
+        if len(found) != len(re.findall(r"MetricFamily(?:\(|\.init| = \.init)", source)):
             raise Undeclared(f"{name} declares a metric whose name or help is no plain string.")
         rows += [[f"`{metric}`", kind, prose(meaning)] for metric, kind, meaning in found]
     blocks = []
@@ -51,6 +51,20 @@ def alert_wordings() -> dict[str, str]:
     return {code: re.sub(r"<(\w+)>", lambda argument: argument[1].upper(), words) for code, words in plain.items()}
 
 
+def check_findings(holds: dict[str, str], messages: set[str]) -> None:
+    """Holds the comments of the alerts against each file that finds their causes."""
+    for path, source in sources().items():
+        if not re.search(r"\bAlertFinding\b|\.finding\(", source):
+            continue
+        named = set(re.findall(r"\.(\w+)", source)) & messages
+        if missing := sorted(name for name in named - set(holds) - PARTS_OF_ALERTS if name.startswith("alert")):
+            raise Undeclared(f'The message `{missing[0]}` needs a comment such as "Alert after 20 s: CAUSE." or "Alert at once: CAUSE."')
+        stated = re.findall(r"(\d+) (s|min)\b", " ".join(holds.get(name, "") for name in named))
+        used = re.findall(r"\.seconds\((\d+)\)", " ".join(re.findall(r"\bhold\b.*", source)))
+        if unstated := set(map(int, used)) - {int(number) * (60 if unit == "min" else 1) for number, unit in stated}:
+            raise Undeclared(f"{path} has a hold time of {min(unstated)} s, which the comment of none of its alerts names.")
+
+
 def alerts() -> str:
     messages = "".join(source for name, source in sources().items() if "/PoolModel/Messages/" in name)
     wordings = alert_wordings()
@@ -58,13 +72,13 @@ def alerts() -> str:
     for comment, name, code in re.findall(rf'(?m){COMMENT} *package static let (\w+) = Message\(\s*code: "([\w-]+)"', messages):
         if parts := re.fullmatch(r"Alert (?:at once|after ([^:]+)): (.*)\.", " ".join(comment.replace("///", "").split())):
             rows[name] = [f"`{code}`", prose(parts[2]), parts[1] or "none", prose(wordings[code])]
-    finders = "".join(source for source in sources().values() if re.search(r"\bAlertFinding\b|\.finding\(", source))
-    named = set(re.findall(r"\.(alerts?[A-Z]\w*)", finders)) & set(re.findall(r"static let (\w+) = Message\(", messages))
-    if missing := sorted(named - set(rows) - PARTS_OF_ALERTS):
-        raise Undeclared(f'The message `{missing[0]}` needs a comment such as "Alert after 20 s: CAUSE." or "Alert at once: CAUSE."')
+    check_findings({name: row[2] for name, row in rows.items()}, set(re.findall(r"static let (\w+) = Message\(", messages)))
     introduction = """\
-A cause must last for its hold time. So a restart of an agent, or a short fault, sends nothing. Words in capitals stand for names, numbers
-and further sentences. [Get alerts by mail or in a chat](../how-to/alerts.md) explains the severities, and how to mute an alert."""
+A cause must last for its hold time. So a restart of an agent, or a short fault, sends nothing. A server that shuts down in order may be
+away for 30 minutes, and there are [further exceptions](../how-to/alerts.md#the-causes).
+
+Each message is one example: the real one has the sentences that apply. Words in capitals stand for names, numbers and further sentences.
+[Get alerts by mail or in a chat](../how-to/alerts.md) explains the severities, and how to mute an alert."""
     return page("All alerts", introduction, table(["`code`", "cause", "hold time", "message and remedy"], sorted(rows.values())))
 
 
@@ -82,13 +96,17 @@ Each event has one of these kinds. The words stay the same in later releases. `o
 
 def keys(source: str, depth: int, prefix: str) -> Iterator[list[str]]:
     """The stored properties of a struct, and those of the structs in it."""
-    words = {"String": "text", "HypervisorKind": "text", "Int": "number", "UInt64": "number", "Bool": "true or false"}
-    for comment, name, kind in re.findall(rf"(?m){COMMENT}^ {{{4 * depth}}}package (?:var|let) (\w+): ([^{{=\n]+)(?:=.*)?$", source):
+    words = {"String": "text", "HypervisorKind": "text", "Int": "number", "UInt64": "number", "String: String": "object"}
+    stored = rf"(?m){COMMENT}^ {{{4 * depth}}}(?:(?!static)[\w()]+ )*(?:var|let) (\w+):? ?([^{{\n]*)$"
+    for comment, name, kind in re.findall(stored, source):
         bare = kind.strip("[]? ")
+        inner = re.search(rf"(?ms)^    package struct {re.escape(bare)}\b.*?^    }}", source)
+        if not inner and bare not in words:
+            raise Undeclared(f"The key `{name}` of agent.json has a type that {Path(__file__).name} cannot describe. Add it there.")
         is_list = kind.startswith("[") and ":" not in kind
         shape = ("list of " if is_list else "") + words.get(bare, "object") + "s" * is_list
         yield [f"`{prefix}{name}`", shape, "no" if "?" in kind else "yes", text_of(comment, name)]
-        if inner := re.search(rf"(?ms)^    package struct {re.escape(bare)}\b.*?^    }}", source):
+        if inner:
             yield from keys(inner[0], depth + 1, f"{prefix}{name}{'[]' * is_list}.")
 
 

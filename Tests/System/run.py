@@ -103,12 +103,12 @@ def count_tests(output):
     """The number of tests that have run, by the last line of Swift Testing, pytest or unittest."""
     if totals := re.findall(r"(?m)^(?:. Test run with|Ran) (\d+) test", output):
         return sum(map(int, totals)) - len(re.findall(r"(?m)^➜ Test ", output))
-    return sum(map(int, re.findall(r"\b(\d+) (?:passed|failed)\b(?=.* in [\d.]+s)", output)))
+    return sum(map(int, re.findall(r"\b(\d+) (?:passed|failed|errors?)\b(?=.* in [\d.]+s)", output)))
 
 
 def count_failed_tests(output):
     """Swift Testing, pytest and unittest each print one line for a test that has failed."""
-    return len(re.findall(r"(?m)^(?:✘ Test (?!run with |case passing ).* failed after |FAILED \S+::|(?:FAIL|ERROR): test)", output))
+    return len(re.findall(r"(?m)^(?:✘ Test (?!run with |case passing ).* failed after |(?:FAILED|ERROR) \S+\.py|(?:FAIL|ERROR): test)", output))
 
 
 def print_failure(status, output):

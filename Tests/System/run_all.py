@@ -6,7 +6,7 @@
     run_all.py SUITE...         these suites, also if they have passed; `fencing:short` is the short form of `fencing`
     run_all.py --show SUITE...  the same with their output on the terminal, and without a result
 
-A variable such as PARTS makes a suite smaller. Such a run has no result either.
+A variable such as PARTS makes a suite smaller. Such a run has no result either, but a failure makes the suite due again.
 """
 import os
 import shlex
@@ -24,6 +24,8 @@ from suites import LOGS, PASSED
 VARIATIONS = ["PARTS", "RELEASES", "TARGET", "RUNS", "KILLS", "DURATION", "SERVERS", "PROFILE", "SHORT", "ROUNDS", "RESTRICTED", "EXAMPLES",
               "CROWDS", "MIGRATIONS", "OTHERS", "MEBIBYTES", "BOUND", "PYTEST_ADDOPTS", "OVM_TESTS", "OVM_PAGES", "OVM_HOSTILE_INPUTS",
               "OVM_WRITE_GOLDEN", "OVM_WRITE_OPENAPI", "RELEASE", "MEASURE", "SEEDS", "RELEASED", "PROGRAMS"]
+# The suites get copies of the programs, so a build during the run does not change them.
+COPIES = {"release": 'cp -p .build/release/ovm "$OVM"', "test-program": 'cp -p .build/debug/ovmPackageTests.xctest "${TESTS%% *}"'}
 
 
 def needs_laboratory(suite):
@@ -38,8 +40,7 @@ class Runner:
         self.is_shown = is_shown
         self.has_results = has_results
         self.commands = Commands()
-        self.digests = catalogue.present_digests()
-        self.commit = catalogue.git("describe", "--always", "--dirty=+", "--abbrev=8", "--exclude=*").strip()
+        self.subject = catalogue.Subject()
         self.built = {}
         self.prepared = {}
         self.results = {}
@@ -86,17 +87,19 @@ class Runner:
             if result not in (PASSED, "not built"):
                 self.print_failure(log)
         if self.has_results:
-            catalogue.record(name, self.digests, self.commit, result, seconds)
+            self.subject.record(name, result, seconds)
+        elif result != PASSED:
+            catalogue.forget(name)
 
     def build(self, target):
         """Returns whether the target is built. Prints a failure once."""
         if target not in self.built and not self.commands.is_stopped:
             print(f"Building: make {target}")
             log = LOGS / f"make-{target}.log"
-            script = f"make --no-print-directory {target}"
-            if target == "release":
-                script += '\ncp -p .build/release/ovm "$OVM"'
+            script = f"make --no-print-directory {target}\n{COPIES.get(target, '')}"
+            self.subject.look_again()
             self.built[target] = self.command(script, log, minutes=60) == 0
+            self.subject.look_again()
             if not self.built[target]:
                 self.print_failure(log)
         return self.built.get(target, False)
@@ -145,15 +148,17 @@ def main(arguments):
         print("Most suites need root, and fail without it.")
 
     LOGS.mkdir(parents=True, exist_ok=True)
-    # The suites get a copy of the program, so a build during the run does not change it.
     copy = tempfile.TemporaryDirectory(prefix="ovm-program-")
     os.chmod(copy.name, 0o755)
     os.environ["OVM"] = f"{copy.name}/ovm"
-    # A suite is due again if this run records no result for it.
-    for name in names:
-        catalogue.forget(name)
+    os.environ["TESTS"] = f"{copy.name}/ovmPackageTests.xctest --testing-library swift-testing"
     began = time.monotonic()
     runner = Runner(suites, is_shown, has_results=not is_shown and not variations)
+    if wanted == ["release"] and not runner.subject.is_committed:
+        sys.exit("Some files differ from the last commit, so no result would count for a release. Commit them first.")
+    # A suite is due again if this run is interrupted.
+    for name in names if runner.has_results else []:
+        catalogue.forget(name)
     runner.run_lanes(lanes)
 
     if runner.commands.is_stopped:

@@ -4,6 +4,7 @@ import fcntl
 import hashlib
 import json
 import subprocess
+import threading
 import tomllib
 
 from commands import ROOT
@@ -74,8 +75,22 @@ def forget(name):
         results.pop(name, None)
 
 
-def record(name, began_with, commit, result, seconds):
-    """A result counts for no files of a scope that has changed since the run began."""
-    digests = {scope: now if now == began_with[scope] else None for scope, now in present_digests().items()}
-    with changed_results() as results:
-        results[name] = {"result": result, "seconds": round(seconds), "commit": commit, **digests}
+class Subject:
+    """The files that one run tests."""
+
+    def __init__(self):
+        self.is_committed = not git("status", "--porcelain", "--", *SCOPES["files"])
+        self._commit = git("rev-parse", "--short=8", "HEAD").strip()
+        # A release counts only tests that are committed.
+        self._digests = present_digests() | ({} if self.is_committed else {"program": None})
+        self._lock = threading.Lock()
+
+    def look_again(self):
+        """A scope that has changed once gets no further result, because a build may have read the changed files."""
+        with self._lock:
+            self._digests = {scope: now if now == self._digests[scope] else None for scope, now in present_digests().items()}
+
+    def record(self, name, result, seconds):
+        self.look_again()
+        with changed_results() as results:
+            results[name] = {"result": result, "seconds": round(seconds), "commit": self._commit, **self._digests}

@@ -92,6 +92,12 @@ class AllSuites(unittest.TestCase):
         (self.root / "new.swift").unlink()
         self.assertEqual(self.run_all()[:2], (0, ["a"]))
 
+    def test_a_result_does_not_count_for_files_that_changed_during_the_build(self):
+        (self.root / "Makefile").write_text("good:\n\t[ -e .build/again ] || touch .build/again new.swift\n")
+        self.define(a="rm -f new.swift", b="true")
+        self.run_all()
+        self.assertEqual(self.run_all()[:2], (0, ["a", "b"]))
+
     def test_a_document_makes_no_suite_due(self):
         self.define(a="true")
         self.run_all()
@@ -100,6 +106,7 @@ class AllSuites(unittest.TestCase):
 
     def test_the_short_size_proves_no_whole_suite(self):
         self.define(keys={"b": "short = { variables = { PARTS = 'one' } }", "c": ""}, a="true", b="true", c="true")
+        self.commit()
         self.assertEqual(self.run_all(), (0, ["a", "b=one"], {"a": "passed", "b:short": "passed"}))
         self.assertEqual(self.run_all("release")[:2], (0, ["b", "c"]))
         self.assertEqual(self.run_all("b:short")[:2], (0, ["b=one"]))
@@ -125,7 +132,10 @@ class AllSuites(unittest.TestCase):
         self.run_all("release")
         self.assertIn("with this program: b.", self.seal())
 
-        self.define(a="true", b="true")
+        self.define(keys={"a": "short = { run = '[ ! -e .build/broken ]' }"}, a="true", b="true")
+        self.assertEqual(self.run_all("release")[:2], (1, []))
+        self.run_all("b")
+        self.commit()
         self.assertEqual(self.run_all("release")[:2], (0, ["b"]))
         (self.root / "Package.swift").write_text("")
         self.assertIn("Commit them first", self.seal())
@@ -134,6 +144,11 @@ class AllSuites(unittest.TestCase):
         self.assertEqual(list(release.iterdir()), [])
 
         self.assertEqual(self.run_all("release")[:2], (0, ["a", "b"]))
+        (self.root / ".build/broken").touch()
+        self.run_all("a:short")
+        self.assertIn("with this program: a:short.", self.seal())
+        (self.root / ".build/broken").unlink()
+        self.run_all("a:short")
         self.assertEqual(self.seal(), "")
         head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.root, text=True)
         self.assertEqual((release / "commit").read_text(), head)
@@ -153,7 +168,8 @@ class OneSuite(unittest.TestCase):
 ✘ Suite "s" failed after 1 seconds.\n✘ Test run with 5 tests in 1 suite failed after 1 seconds."""
         pytest = "FAILED a.py::test_a[x y] - no\nFAILED a.py::test_a[x z] - no\n2 failed, 3 passed in 1.0s"
         for command, counts in [(f"echo '{swift}'; false", (3, 1)), (f"echo '{pytest}'; false", (3, 2)), ("kill -ABRT $$", (0, 1)),
-                                ("echo 'Ran 2 tests in 0.1s'", (2, 0))]:
+                                ("echo 'Ran 2 tests in 0.1s'", (2, 0)),
+                                ("echo 'ERROR a.py::test_a\nERROR a.py::test_b\n3 passed, 2 errors in 1.0s'; false", (3, 2))]:
             self.result(command)
             self.assertEqual((self.report.passed_tests, self.report.failed_tests), counts, command)
 

@@ -20,10 +20,10 @@ mkdir -p "$corpus" "$scratch/crashes" "$FUZZ_SEEDS"
 [ ! -e "$folder/seeds.py" ] || "$folder/seeds.py" "$FUZZ_SEEDS"
 build=(-c release --package-path "$here" --scratch-path "$scratch")
 fuzzer="$scratch/release/${target}Fuzz"
-# These targets are in the program's own package. Its debug build optimises Core, and takes half the time.
+# These targets are in the program's own package.
 if [ -n "${NEEDS_POOL:-}" ]; then
-  build=(--package-path "$root" --scratch-path "$scratch/pool" -debug-info-format "${DEBUG_INFO:-none}")
-  fuzzer="$scratch/pool/debug/${target}Fuzz"
+  build=(-c release --package-path "$root" --scratch-path "$scratch/pool" -debug-info-format "${DEBUG_INFO:-none}")
+  fuzzer="$scratch/pool/release/${target}Fuzz"
 fi
 OVM_FUZZ=1 swift build "${build[@]}" --product "${target}Fuzz" \
   --sanitize=fuzzer -Xswiftc -sanitize=fuzzer -Xlinker --allow-multiple-definition > "$scratch/$target.log" 2>&1 ||

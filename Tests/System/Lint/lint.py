@@ -33,12 +33,16 @@ def new_files(root):
     return sorted(Path(name) for name in present - exempt if (root / name).is_file())
 
 
+def first_line(path):
+    with path.open("rb") as file:
+        return file.readline(200)
+
+
 def language(path):
     if path.suffix in SUFFIXES:
         return SUFFIXES[path.suffix]
-    with path.open("rb") as file:
-        first_line = file.readline(200)
-    return next((name for pattern, name in INTERPRETERS.items() if re.match(rb"#!.*\b" + pattern + rb"\b", first_line)), None)
+    line = first_line(path)
+    return next((name for pattern, name in INTERPRETERS.items() if re.match(rb"#!.*\b" + pattern + rb"\b", line)), None)
 
 
 def checks(root):
@@ -47,7 +51,14 @@ def checks(root):
     for path in new_files(root):
         files.get(language(root / path), []).append(path)
     yield [TOOLS / "ruff", "check", "--quiet", "--no-cache", "--config", HERE / "ruff.toml"], files["python"]
-    yield ["shellcheck", "--norc", "--external-sources", "--source-path=SCRIPTDIR"], files["shell"]
+    # The steps of the laboratory are commands in single quotes (SC2016). They also read files of an emulated server (SC1091).
+    shellcheck = ["shellcheck", "--norc", "--external-sources", "--source-path=SCRIPTDIR", "--exclude=SC2016,SC1091"]
+    scripts = [path for path in files["shell"] if first_line(root / path).startswith(b"#!")]
+    yield shellcheck, scripts
+    # Another script reads such a file, and uses its variables (SC2034).
+    yield [*shellcheck, "--shell=bash", "--exclude=SC2034"], [path for path in files["shell"] if path not in scripts]
+    if skipped := [path for path in files["javascript"] if not re.search(r"(?<![._-]min)\.[cm]?js$", path.name)]:
+        sys.exit(f"oxlint would skip {skipped[0]}. Give it a name that ends with .js, but not with min.js.")
     yield [TOOLS / "oxlint", "--deny-warnings", "--no-ignore", "--config", HERE / "oxlint.json"], files["javascript"]
     # Scripts in different folders can have the same name, which one run of mypy refuses.
     sources = [path for path in files["python"] if path.parts[0] != "Tests"]

@@ -15,6 +15,8 @@ FAULTS = [
     ("mypy", "Deploy/no-suffix", "#!/usr/bin/env python3\ncount: int = ''\n", "#!/usr/bin/env python3\ncount: int = 1\n"),
     ("shellcheck", "Tests/a b.sh", "#!/bin/sh\nrm $1\n", '#!/bin/sh\nrm "$1"\n'),
     ("shellcheck", "Deploy/postinst", "#!/usr/bin/env bash\nrm $1\n", '#!/usr/bin/env bash\nrm "$1"\n'),
+    ("shellcheck", "Tests/settings.sh", "rm $1\n", "LIMIT=1\n"),
+    ("mypy", "Deploy/ansible_collections/a.py", UNTYPED, 'DOCUMENTATION = ""\nfrom ansible.errors import Error\n\nprint(Error)\n'),
     ("oxlint", "Tests/page.js", "export const title = documnet.title;\n", "export const title = document.title;\n"),
 ]
 
@@ -60,6 +62,10 @@ class Lint(unittest.TestCase):
         self.write("Tests/unused.py", "import os\n")
         self.commit()
         self.assertEqual(self.verdict(), "Faults were found by: ruff")
+
+    def test_no_file_is_skipped_silently(self):
+        self.write("Deploy/tool", "#!/usr/bin/env node\n")
+        self.assertIn("would skip Deploy/tool", self.verdict())
 
     def test_a_missing_commit_is_no_success(self):
         self.write(lint.EXEMPT, "0" * 40)

@@ -52,6 +52,9 @@ class PlantedFaults(unittest.TestCase):
         path = self.document("`ovm vm start web01`, `ovm vm\nlaunch web01`, `ovm NOUN ls`\n\n```\n"
                              "ovm --pool lab.json vm ls -o json | ovm vms\nsudo ovm vm stop a \\\n  --gently  # --no-option\n```\n")
         self.assertEqual(mentions.unknown_commands(path, COMMANDS), ["ovm vm launch web01", "ovm vms", "ovm vm stop a --gently"])
+        for line in ["ovm vm ls -o xml", "ovm vm ls -X", 'ssh xen1 "ovm vms"', "xen1# ovm vms", "apt install ./a.deb && ./ovm vms",
+                     "ovm vm stop <vm> --gently"]:
+            self.assertEqual(len(mentions.unknown_commands(self.document(f"`{line}`"), COMMANDS)), 1, line)
 
     def test_a_declaration_without_its_text(self):
         for page, name, old, new in [
@@ -59,6 +62,8 @@ class PlantedFaults(unittest.TestCase):
             (declared_pages.agent_json, "AgentConfiguration.swift", "    /// The pool's UUID, in lower case.\n", ""),
             (declared_pages.metrics, "StorageMetrics.swift", '"ovm_storage_wal_bytes"', "name"),
             (declared_pages.alerts, "PoolAdvice.swift", ".alertNoMachineRuns", ".alertTest"),
+            (declared_pages.alerts, "MachineTroubles.swift", ".seconds(17)", ".seconds(170)"),
+            (declared_pages.agent_json, "AgentConfiguration.swift", "package var generation: UInt64?", "var generation = 5"),
         ]:
             sources = declared_pages.sources()
             changed = sources | {path: text.replace(old, new) for path, text in sources.items() if path.endswith(f"/{name}")}

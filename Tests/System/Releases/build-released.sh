@@ -17,11 +17,14 @@ if [ ! -x "$folder/ovm-$1" ]; then
     echo "This clone lacks the commit $commit, which $file names. Run: git fetch --unshallow" >&2
     exit 1
   fi
-  [ -d "$folder" ] || git clone --quiet --no-checkout --shared . "$folder"
-  git -C "$folder" checkout --quiet --force --detach "$commit"
+  # Only the programs stay. A clone that an interruption has left may lack any file.
+  clone=$folder/clone
+  rm -rf "$clone"
+  git clone --quiet --no-checkout --shared . "$clone"
+  git --git-dir="$clone/.git" --work-tree="$clone" checkout --quiet --detach "$commit"
   # Without the variable, 0.1.0 optimises Core in its debug build, which doubles the time.
-  OVM_DEBUG_CORE=1 make --no-print-directory -C "$folder" "$target" >&2
-  cp "$folder/.build/$1/ovm" "$folder/draft"
-  mv "$folder/draft" "$folder/ovm-$1"
+  OVM_DEBUG_CORE=1 make --no-print-directory -C "$clone" "$target" >&2
+  mv "$clone/.build/$1/ovm" "$folder/ovm-$1"
+  rm -rf "$clone"
 fi
 echo "$folder/ovm-$1"

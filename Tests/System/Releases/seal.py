@@ -23,10 +23,12 @@ def main():
     if suites.git("status", "--porcelain"):
         sys.exit("Some files differ from the last commit. Commit them first.")
     names = list(suites.full_suites())
-    if left := suites.remaining(names, "program"):
-        sys.exit(f"These suites have not passed with this program: {' '.join(left)}. Run: make test-all SUITES=release")
-    [release] = prepared
     runs = suites.read_results()
+    program = suites.present_digests()["program"]
+    failed = [name for name, run in runs.items() if name not in names and run["program"] == program and run["result"] != suites.PASSED]
+    if left := " ".join(suites.remaining(names, "program") + failed):
+        sys.exit(f"These suites have not passed with this program: {left}. Run: make test-all SUITES='{left}'")
+    [release] = prepared
     rows = [f"| `{name}` | {runs[name]['commit']} | {clock(runs[name]['seconds'])} |\n" for name in names]
     (release / "results.md").write_text(HEAD.format(version=release.name) + "".join(rows))
     (release / "commit").write_text(suites.git("rev-parse", "HEAD"))

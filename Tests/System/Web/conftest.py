@@ -176,6 +176,9 @@ def tab(browser, pool, login):
 
     yield make
     for context in contexts:
+        # A route that still fetches its answer would fail in the next test.
+        for owner in [*context.pages, context]:
+            owner.unroute_all(behavior="ignoreErrors")
         context.close()
 
 
