@@ -24,7 +24,7 @@ LOGS = ROOT / ".build/test"
 MAKE = "make --no-print-directory"
 TESTS = ".build/debug/ovmPackageTests.xctest --testing-library swift-testing"
 PYTEST = ".build/web/bin/pytest -q -rfEs --durations=10 -p no:cacheprovider Tests/System/Web"
-# These tests only compute. They get the time that the others leave, so that no agent of a test has to wait for them.
+# These tests only compute, on all cores. They get the time that the others leave, so that no agent of a test has to wait for them.
 COMPUTING = ["SimulationKitTests", "PoolStateMachineTests", "RaftCoreTests", "AgentCoreTests", "VMConfigFileTests", "PlacementTests",
              "WireFormatTests", "LeasesTests", "PoolModelTests", "PoolMessagesTests", "TidyTests"]
 # These belong to the suites backup-targets, nfs, cloud-init and cloud-writers of `make test-all`, and to `make freeze`.
@@ -120,8 +120,8 @@ def print_failure(status, output):
         print(f"      | {line}")
 
 
-def swift_tests(pattern):
-    return f"{TESTS} --no-parallel --filter '^{pattern}' {ELSEWHERE}"
+def swift_tests(pattern, is_parallel=False):
+    return f"{TESTS} {'--parallel' if is_parallel else '--no-parallel'} --filter '^{pattern}' {ELSEWHERE}"
 
 
 def end_to_end_commands():
@@ -159,7 +159,8 @@ def run_suites(report, modules, small, browser, is_ci):
         if modules and report.run("build-tests", f"{chosen}{MAKE} test-program", is_computing=True, is_preparation=True):
             for name in COMPUTING:
                 if name in modules:
-                    beside.append(computing.submit(report.run, name, swift_tests(rf"{name}\."), is_computing=True, has_tests=True))
+                    command = swift_tests(rf"{name}\.", is_parallel=True)
+                    beside.append(computing.submit(report.run, name, command, is_computing=True, has_tests=True))
             if "EndToEndTests" in modules:
                 runs.append(waiting.submit(report.run, "EndToEndTests", *end_to_end_commands(), at_once=cores + 1, has_tests=True))
             for name in modules:
