@@ -126,6 +126,13 @@ class Network(PoolObject):
         self.api.write("POST", "networks", body(self.FIXED, wanted) | {"settings": self._settings(wanted, [])})
         return {}
 
+    def complete(self, state: dict[str, object]) -> None:
+        """Terraform creates the machines next, and they start only on servers that have made the network."""
+        def is_made() -> bool:
+            return all(server["status"] != "pending" for server in self.existing(state)["servers"])
+
+        self.api.until(is_made, f"A server has not made the network yet. See `ovm network show {state['name']}`.", pause=0.2)
+
     def change(self, document, new, planned):
         if new:
             self.api.write("PATCH", self.target(document), self._settings(new, document["groups"]))
