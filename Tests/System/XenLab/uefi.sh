@@ -99,19 +99,19 @@ needs "with the firmware: it starts" './copy-in.sh 1 "$work/uefi.fd" /usr/lib/ov
   is debian PoweredOff || pool vm reset-status debian; pool vm start debian'
 step "it reaches its loader" 'reaches debian debian'
 step "its device model is restricted" 'in_dom0 "grep \"^Uid:.*$((131072 + $(domain debian)))\" /proc/\$(device_models)/status"'
-step "again after a stop and a start" 'pool vm stop debian --force --yes; pool vm start debian; reaches debian debian'
-step "again after a reset" 'a=$(domain debian); pool vm reboot debian --force --yes; rests debian; [ "$(domain debian)" != "$a" ]
+long "again after a stop and a start" 'pool vm stop debian --force --yes; pool vm start debian; reaches debian debian'
+long "again after a reset" 'a=$(domain debian); pool vm reboot debian --force --yes; rests debian; [ "$(domain debian)" != "$a" ]
   reaches debian debian'
-step "it goes on after a suspend" 'pool vm suspend debian; becomes debian Suspended; pool vm resume debian; reaches debian debian'
-step "its disk is unchanged" 'pool vm stop debian --force --yes
+long "it goes on after a suspend" 'pool vm suspend debian; becomes debian Suspended; pool vm resume debian; reaches debian debian'
+long "its disk is unchanged" 'pool vm stop debian --force --yes
   path=$(pool vm show debian --config | grep -oE "/disk/repository/[A-Za-z0-9/._-]+")
   in_dom0 "sha256sum < $path" | grep -F "$(sha256sum < "$work/debian.img")"'
 cd='"/disk/installer.iso,raw,hdc,r,devtype=cdrom"'
-step "the path of Windows, before a CD" 'boots first windows \
+long "the path of Windows, before a CD" 'boots first windows \
   "disk = [\"/disk/windows.img,raw,xvda,w\", \"/disk/standard.img,raw,xvdb,w\", $cd]"'
-step "the CD first, with boot = dc" 'boots second installer "boot = \"dc\"; disk = [\"/disk/standard.img,raw,xvda,w\", $cd]"'
-step "the CD, if the disk is empty" 'boots third installer "disk = [\"/disk/empty.img,raw,xvda,w\", $cd]"'
-step "the standard path, on a SCSI disk" 'boots fourth standard "disk = [\"/disk/standard.img,raw,sda,w\"]"'
+long "the CD first, with boot = dc" 'boots second installer "boot = \"dc\"; disk = [\"/disk/standard.img,raw,xvda,w\", $cd]"'
+long "the CD, if the disk is empty" 'boots third installer "disk = [\"/disk/empty.img,raw,xvda,w\", $cd]"'
+long "the standard path, on a SCSI disk" 'boots fourth standard "disk = [\"/disk/standard.img,raw,sda,w\"]"'
 
 echo "$failures failures, $SECONDS s"
 [ $failures = 0 ]
