@@ -87,12 +87,14 @@ struct AgentScene {
         carry(core.start())
     }
 
+    var wall = PoolTime(milliseconds: 1_000)
+
     static let admin = Principal.operator(name: "admin", account: AccountID(2), token: nil)
 
     // MARK: Actions
 
     mutating func step(_ input: AgentInput) {
-        carry(core.step(input, at: AgentTime(monotonic: time, wall: PoolTime(milliseconds: 1_000))))
+        carry(core.step(input, at: AgentTime(monotonic: time, wall: wall)))
     }
 
     private mutating func carry(_ wanted: [AgentEffect]) {

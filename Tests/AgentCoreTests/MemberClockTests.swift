@@ -50,6 +50,30 @@ struct MemberClockTests {
         #expect([agreed, running, jumped] == [1_000, 1_005, 1_006])
     }
 
+    @Test("nothing is proven without a majority, and then a clock behind the pool's time is the wrong one")
+    func agreesOnTime() {
+        let day: Int64 = 86_400_000
+        func agreed(own: Int64, others: [Int64], voters: UInt64) -> AgreedTime {
+            var clocks = MemberClocks()
+            for (position, other) in others.enumerated() {
+                clocks.note(PoolTime(milliseconds: other * day), of: ServerID(UInt64(position + 2)), at: .zero)
+            }
+            return clocks.agree(
+                at: AgentTime(monotonic: .zero, wall: PoolTime(milliseconds: own * day)), on: ServerID(1),
+                voters: (1...voters).map { ServerID($0) }, tolerance: .seconds(30), floor: PoolTime(milliseconds: 9 * day))
+        }
+
+        for own: Int64 in [8, 12] {
+            let ofThree = agreed(own: own, others: [10, 10], voters: 3)
+            #expect(ofThree.time.wall.milliseconds == 10 * day && ofThree.isProven && ofThree.isOwnClockWrong)
+            let ofTwo = agreed(own: own, others: [10], voters: 2)
+            #expect(ofTwo.time.wall.milliseconds == 10 * day && !ofTwo.isProven && ofTwo.isOwnClockWrong)
+            #expect(!agreed(own: 10, others: [10, own], voters: 3).isOwnClockWrong)
+            let alone = agreed(own: own, others: [], voters: 3)
+            #expect(!alone.isProven && !alone.isOwnClockWrong)
+        }
+    }
+
     @Test("a majority of later reports counts more than an earlier agreement, and old reports count no more")
     func followsMajority() {
         var clocks = MemberClocks()
@@ -64,7 +88,7 @@ struct MemberClockTests {
     }
 
     /// Server 1 as master of two voters. Its clock shows 1 s. Server 2 has reported its clock.
-    private static func master(other clock: Int64) throws -> AgentScene {
+    private static func master(own: Int64 = 1_000, other clock: Int64) throws -> AgentScene {
         var former = try ReconciliationTests.serving()
         let token = JoinToken(secret: try AgentScene.digest(9), roles: .all, lifetimeMilliseconds: 3_600_000)
         guard case .done(.token(let id)) = try former.submit(.createToken(token)) else { throw AgentScene.NoAnswer() }
@@ -83,6 +107,7 @@ struct MemberClockTests {
         }
         var scene = try AgentScene(
             disk: RaftStoredState(hardState: former.disk.hardState, stateSnapshot: nil, entries: former.disk.entries + added), run: 2)
+        scene.wall = PoolTime(milliseconds: own)
         scene.step(.received(.clock(PoolTime(milliseconds: clock)), from: ServerID(2)))
         scene.elapse(.milliseconds(300))
         elect(&scene)
@@ -102,23 +127,38 @@ struct MemberClockTests {
 
     @Test("a master whose clock is ahead proposes with the time of the others, and warns once with the remedy")
     func bounds() throws {
-        var scene = try Self.master(other: -99_000)
+        var scene = try Self.master(own: 101_000, other: 1_000)
         let command = PoolCommand.released(server: ServerID(2), session: SessionNumber(1))
 
         for _ in 0..<3 {
-            let entry = PoolEntry(command: command, principal: .server(ServerID(2)), proposedAt: PoolTime(milliseconds: 1_000))
+            let entry = PoolEntry(command: command, principal: .server(ServerID(2)), proposedAt: scene.wall)
             scene.step(.received(.forward(entry), from: ServerID(2)))
         }
 
         let times = scene.disk.entries.compactMap { entry -> PoolTime? in
             if case .command(let proposed) = entry.content, proposed.command == command { proposed.proposedAt } else { nil }
         }
-        #expect(times.count == 3 && times.allSatisfy { $0 < PoolTime(milliseconds: -90_000) }, "\(times)")
+        #expect(times.count == 3 && times.allSatisfy { $0 < PoolTime(milliseconds: 10_000) }, "\(times)")
         let warnings = scene.effects.compactMap { effect -> Message? in
             if case .notice(.warning, let message) = effect, message.includes(.ownClockDiffers) { message } else { nil }
         }
         #expect(warnings.count == 1)
         #expect(warnings.first?["ahead"] == .flag)
+    }
+
+    @Test("a command gets the right time from a master whose clock is behind, and from a server whose clock is", arguments: [true, false])
+    func correctsSlowClock(isOfMaster: Bool) throws {
+        let slow: Int64 = -172_800_000
+        var scene = try Self.master(own: isOfMaster ? slow : 1_000, other: isOfMaster ? 1_000 : slow)
+        let command = PoolCommand.released(server: ServerID(2), session: SessionNumber(1))
+
+        let entry = PoolEntry(command: command, principal: .server(ServerID(2)), proposedAt: PoolTime(milliseconds: slow))
+        scene.step(.received(.forward(entry), from: ServerID(2)))
+
+        let times = scene.disk.entries.compactMap { entry -> Int64? in
+            if case .command(let proposed) = entry.content, proposed.command == command { proposed.proposedAt.milliseconds } else { nil }
+        }
+        #expect(times.count == 1 && times.allSatisfy { $0 >= 1_000 && $0 < 10_000 }, "\(times)")
     }
 
     @Test("an agent reports its clock when a connection opens, and a voter reports it to the other voters every 10 s")

@@ -274,7 +274,8 @@ struct ViewTests {
         try scene.shell("rm target/snapshots/\(third.backup.id)")
         #expect(try await scene.list() == [first, second].map(\.backup.id))
         try await scene.store.prune(scene.target)
-        #expect(try scene.shell("ls target/snapshots").split(separator: "\n").count == 2)
+        #expect(try scene.shell("ls target/snapshots").split(separator: "\n").count == 3, "two backups and the mark of the second one")
+        #expect(try await scene.store.list(scene.target, subject: nil).map(\.isDoubtful) == [false, true])
     }
 
     @Test("an image that is unreadable, short or not confirmed leaves no backup")

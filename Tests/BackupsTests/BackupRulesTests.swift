@@ -48,6 +48,32 @@ import Testing
                 id: String(position), subject: BackupSubject(kind: .pool, identifier: uuid, name: "p", labels: own), time: day,
                 sequence: Int64(position), disks: names.map { StoredBackup.Disk(name: $0, bytes: 1) })
         }
-        #expect(try operation.expired(among: ofPool, at: day, keeping: ["lost", "sound"]) == ["0", "2"])
+        #expect(try operation.expired(among: ofPool, at: day, keeping: HeldData(images: ["lost", "sound"])) == ["0", "2"])
+
+        // The machine has given up its second disk, and only the oldest backup of that disk was read.
+        let detached = UniqueIdentifier(high: 7, low: 7)
+        func series(_ lineage: UniqueIdentifier?) -> [StoredBackup] {
+            (1...5).map { number in
+                var second = StoredBackup.Disk(name: "xvdb", bytes: 1)
+                second.lineage = lineage
+                return StoredBackup(
+                    id: String(number), subject: BackupSubject(kind: .machine, identifier: uuid, name: "web", labels: own), time: day,
+                    sequence: Int64(number), disks: number <= 3 ? [second] : [])
+            }
+        }
+        for number in 1...5 { target.ledger.add(BackupKey(UInt64(number)), at: .zero) }
+        for number: UInt64 in [1, 4] { target.ledger.pass(BackupKey(number), .all, at: day) }
+        operation = operation.with(target)
+        var held = HeldData()
+        #expect(try operation.expired(among: series(detached), at: day, keeping: held) == ["1", "2", "3"])
+        held.disks = [detached]
+        #expect(try operation.expired(among: series(detached), at: day, keeping: held) == ["2"])
+        held.formerUsers = [VirtualMachineID(1)]
+        #expect(try operation.expired(among: series(nil), at: day, keeping: held) == ["2"])
+        #expect(operation.unread(among: series(nil)) == [UnreadBackup(id: "5", base: "4")])
+
+        var doubted = series(nil)
+        doubted[3].isDoubtful = true
+        #expect(try operation.expired(among: doubted, at: day) == ["2", "3", "4"])
     }
 }

@@ -36,10 +36,13 @@ import Testing
         }
 
         @discardableResult
-        mutating func end(_ task: TaskID, _ result: StorageOperationResult? = nil) -> CommandOutcome {
+        mutating func end(_ task: TaskID, _ result: StorageOperationResult? = nil, edit: (inout BackupFindings) -> Void = { _ in })
+            -> CommandOutcome
+        {
             var (findings, found) = (StorageFindings(), BackupFindings())
             made += 1
             found.backup = String(made)
+            edit(&found)
             findings.backup = found
             return scene.report(task, result ?? .done(findings), by: table.job(task)?.server, attempt: table.job(task)?.attempt)
         }
@@ -102,11 +105,12 @@ import Testing
             pool.beginDue()
             rounds.append(pool.table.jobs(on: PoolScene.two).count { $0.work.machine != nil })
             #expect(pool.table.jobs.allSatisfy { $0.server != nil } && pool.scene.state.inconsistency == nil)
-            if rounds.count == 4 { #expect(pool.table.jobs.map(\.work) == [.expire]) }
+            if rounds.count == 4 { #expect(pool.table.jobs.map(\.work) == [.verify]) }
+            if rounds.count == 5 { #expect(pool.table.jobs.map(\.work) == [.expire]) }
             for job in pool.table.jobs { pool.end(job.id) }
-        } while rounds.count < 5
+        } while rounds.count < 6
 
-        #expect(rounds == [2, 2, 1, 0, 0])
+        #expect(rounds == [2, 2, 1, 0, 0, 0])
         #expect(pool.table.allResults.allSatisfy { $0.good != nil && $0.due.isEmpty } && pool.table.allResults.count == 6)
     }
 
@@ -134,6 +138,8 @@ import Testing
         pool.scene.apply(.backup(.runPlan(pool.name, minute: 0)))
         pool.beginDue()
         for job in pool.table.jobs { pool.end(job.id) }
+        pool.beginDue()
+        for job in pool.table.jobs where job.work == .verify { pool.end(job.id) }
 
         pool.beginDue()
 
@@ -155,10 +161,50 @@ import Testing
         guard case .done(.machine(let id)) = outcome else { throw SceneError(outcome: outcome) }
 
         let task = try pool.backUp(id)
-        pool.end(task)
+        pool.end(task) { $0.lacksBootFiles = true }
+        let whole = try pool.backUp(id)
+        pool.end(whole)
 
         let cause = try #require(pool.scene.state.tasks[task]?.cause)
         #expect(cause.includes(.backupLacksBootFiles(files: [path])) == (path == "/boot/guest"))
+        #expect(pool.scene.state.tasks[whole]?.cause.includes(.backupLacksBootFiles) == false)
+    }
+
+    @Test("a failed audit puts the machine's backups at the other targets in doubt, until a backup there has marked them")
+    func doubtsOtherTargets() throws {
+        var pool = try Pool()
+        let other = try #require(BackupName("far"))
+        let access = BackupAccess(address: "/mnt/far", key: "very-secret")
+        pool.scene.apply(.backup(.putTarget(.init(name: other, access: access, identity: "b"), isNew: true)))
+        let outcome = pool.scene.apply(.createMachine(try PoolScene.definition("web")))
+        guard case .done(.machine(let id)) = outcome else { throw SceneError(outcome: outcome) }
+        func backUpThere() throws {
+            let begun = pool.scene.apply(.backup(.backUp(.numbered(id), target: other, freezes: false)))
+            pool.end(try pool.scene.task(begun))
+        }
+        func hasAlert() -> Bool {
+            AlertCauses(pool.scene.state, at: pool.scene.state.poolTime).ofPool(lackOfRoom: nil, authorityEnd: .zero)
+                .contains { $0.cause.message.includes(.alertBackupsDoubtful) }
+        }
+        try backUpThere()
+
+        pool.end(try pool.backUp(id)) { $0.doubtedSince = .zero }
+
+        #expect(pool.table.results(of: id).map(\.doubtedSince) == [.zero, nil] && hasAlert())
+        try backUpThere()
+        #expect(!hasAlert())
+    }
+
+    @Test("a target with more backups than the pool can follow has a fault")
+    func reportsFullLedger() throws {
+        var pool = try Pool()
+        var report = TargetReport()
+        report.found = (0..<BackupLedger.limit).map { BackupKey(UInt64($0)) }
+
+        pool.scene.apply(.backup(.report(report, target: pool.name)), by: .server(PoolScene.one))
+
+        let fault = PoolView(pool.scene.state, seenBy: .everything).fault(of: try pool.table.target(pool.name))
+        #expect(fault?.includes(.backupLedgerFull) == true)
     }
 
     @Test("a deleted backup is no longer the last good one")

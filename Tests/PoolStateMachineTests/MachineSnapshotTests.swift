@@ -259,6 +259,39 @@ struct MachineSnapshotTests {
         #expect(scene.state.volumes.count == 4)
     }
 
+    @Test("a recovered pool starts no machine with a newer description, and no late report undoes the operator's decision")
+    func awaitsOperator() throws {
+        var scene = try Scene()
+        let repository = try #require(scene.state.repositories.keys.min())
+        let report = PoolCommand.repository(.numbered(repository), .compared(newer: [scene.id]))
+        scene.pool.scene.apply(.recoverPool(without: [PoolScene.three]), by: .master(PoolScene.one))
+        #expect(scene.state.repositories[repository]?.recoveredAt == scene.state.appliedIndex)
+        #expect(scene.pool.scene.apply(report, by: scene.sara) != .done(.none))
+
+        scene.pool.scene.apply(report, by: .server(PoolScene.one))
+
+        guard case .refused(let refusal) = scene.ask(.start) else { throw SceneError(outcome: .done(.none)) }
+        #expect(refusal.message.includes(.descriptionIsNewer))
+        #expect(scene.ask(.resetStatus) == .done(.none))
+        scene.pool.scene.apply(report, by: .server(PoolScene.one))
+        try scene.run()
+    }
+
+    @Test("a command despite a lock leaves the lock, also after a refusal, and no other machine is reached")
+    func keepsLock() throws {
+        var scene = try Scene()
+        let machine = MachineReference.numbered(scene.id)
+        scene.pool.scene.apply(.lockMachine(scene.id, isOn: true))
+        let change = PoolCommand.machine(machine, .change(MachineChange(protection: .off)))
+        let events = scene.state.events.events.count
+
+        #expect(scene.pool.scene.apply(.restore(.despiteLock(machine, .machine(machine, .delete(withDisks: true))))) != .done(.none))
+        #expect(scene.pool.scene.apply(.restore(.despiteLock(machine, change)), by: scene.leo) != .done(.none))
+        #expect(scene.state.events.events.count == events)
+        #expect(scene.pool.scene.apply(.restore(.despiteLock(machine, change))) == .done(.none))
+        #expect(try scene.machine.isLocked && scene.machine.protection == .off)
+    }
+
     @Test("another group, a lock, the quota and the review of settings hold for snapshots too")
     func refuses() throws {
         var scene = try Scene()

@@ -42,6 +42,9 @@ struct BackupRoundTripTests {
         found.added = Mebibytes(2)
         found.reading = .unsupported
         found.isFrozen = true
+        found.hasFailedFreeze = true
+        found.lacksBootFiles = true
+        found.doubtedSince = .zero
         found.holes = [4..<12]
         let positions: [WritePosition] = [.resting(seal: 0), .recording(recorder: .max, era: 3), .lost, .foreign]
         found.origins = positions.map { WriteOrigin(volume: VolumeID(2), device: "xvda", position: $0) }
@@ -55,6 +58,8 @@ struct BackupRoundTripTests {
         facts.damaged = [BackupKey(2)]
         facts.released = [BackupKey(3)]
         facts.checked = .all
+        facts.verified = [BackupKey(3)]
+        facts.doubtful = [BackupKey(2)]
         var foreign = BackupTargetDefinition(
             name: try #require(BackupName("other")), access: access, identity: String(repeating: "b", count: 64))
         foreign.isReadOnly = true
@@ -70,7 +75,19 @@ struct BackupRoundTripTests {
         ]
         let report = PoolCommand.storageReported(TaskID(1), server: ServerID(1), session: SessionNumber(1), attempt: 1, .done(findings))
 
-        for command in commands.map(PoolCommand.backup) + [report, .createMachine(created)] {
+        var source = BackupSource(target: name, backup: id, disk: "xvda", bytes: 1)
+        source.lineage = UniqueIdentifier(high: 3, low: 4)
+        let disk = VolumeDefinition(
+            name: try #require(VolumeName("back")), kind: .disk, repository: .numbered(RepositoryID(9_999)), origin: .backup(source))
+        let absent = MachineReference.numbered(VirtualMachineID(9_999))
+        let ofFormat2: [PoolCommand] = [
+            report, .backup(.backUp(absent, target: name, freezes: false, readsAll: true)), .backup(.begin(.verify, target: foreign.name)),
+            .repository(.numbered(RepositoryID(9_999)), .compared(newer: [machine])), .createVolume(disk),
+            .restore(.despiteLock(absent, .machine(absent, .start))), .restore(.create(.createVolume(disk), then: [])),
+        ]
+        #expect((ofFormat2 + [.backup(.report(facts, target: name))]).allSatisfy { $0.minimumFormat == 2 })
+
+        for command in commands.map(PoolCommand.backup) + ofFormat2 + [.createMachine(created)] {
             let principal: Principal = if case .backup(.report) = command { .server(ServerID(1)) } else { .root(ServerID(1)) }
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))

@@ -4,27 +4,15 @@ import PoolModel
 
 /// One backup, with its audit.
 struct BackupRun {
-    /// The newest backup of the subject.
-    private struct Parent {
-        let id: String
-        /// For each disk of the new backup: whether each piece has the same stamp and size as in the parent.
-        let unchanged: [String: [Bool]]
-
-        func hasAudit(in sequence: Int64) -> Bool {
-            unchanged.values.contains { flags in flags.indices.contains { flags[$0] && PieceView.isAudited($0, sequence: sequence) } }
-        }
-    }
-
     /// A line of restic's output.
     private struct Report: Decodable {
         enum CodingKeys: String, CodingKey {
-            case path, modifier
             case snapshot = "snapshot_id"
             case files = "total_files_processed"
             case added = "data_added"
         }
 
-        var path, modifier, snapshot: String?
+        var snapshot: String?
         var files, added: Int64?
     }
 
@@ -58,32 +46,59 @@ struct BackupRun {
     }
 
     mutating func run() throws(BackupError) -> BackupReceipt {
-        let newest = try restic.catalog(of: content.subject.identifier).backups.last
-        let sequence = (newest?.sequence ?? 0) + 1
-        let parent = try parent(newest)
-        let expected = bytesToRead(sequence: sequence, parent: parent)
-        guard let parent, parent.hasAudit(in: sequence) else {
-            return try completed(try store(sequence: sequence, parent: parent?.id, reading: expected))
+        let former: [StoredBackup] = try restic.catalog(of: content.subject.identifier).backups
+        let sequence: Int64 = (former.last?.sequence ?? 0) + 1
+        let audit: BackupAudit? = try audit(after: former)
+        let parent: String? = content.readsAll ? nil : audit?.former.last?.id
+        let expected: Int64 = bytesToRead(sequence: sequence, keeping: parent == nil ? nil : audit?.unchanged)
+        guard let audit, audit.hasPieces(in: sequence, readsAll: content.readsAll) else {
+            return try completed(try store(sequence: sequence, parent: parent, reading: expected))
         }
         // No list shows a draft. So an interruption leaves no backup that has not passed its audit.
-        let draft = try store(sequence: sequence, parent: parent.id, reading: expected, isDraft: true)
-        let isWrong = try hasWrongStamps(draft.backup.id, parent)
-        var receipt =
-            isWrong
-            ? try store(sequence: sequence, parent: nil, reading: bytesToRead(sequence: sequence, parent: nil))
-            : try store(sequence: sequence, parent: draft.backup.id, reading: 0)
-        receipt.readBytes += draft.readBytes
-        receipt.addedBytes += draft.addedBytes
-        receipt.hadWrongStamps = isWrong
+        var drafts: [BackupReceipt] = [try store(sequence: sequence, parent: parent, reading: expected, isDraft: true)]
+        var wrong: [BackupAudit.Piece] = try wrongPieces(in: drafts[0].backup.id, audit)
+        var doubted: [StoredBackup] = try markBackups(lacking: wrong, sequence: sequence, audit, besides: [])
+        if !wrong.isEmpty, parent != nil {
+            drafts.append(try store(sequence: sequence, parent: nil, reading: bytesToRead(sequence: sequence, keeping: nil), isDraft: true))
+            wrong = try wrongPieces(in: drafts[1].backup.id, audit)
+            doubted += try markBackups(lacking: wrong, sequence: sequence, audit, besides: doubted)
+        }
+        var receipt: BackupReceipt = try store(sequence: sequence, parent: drafts.last?.backup.id, reading: 0)
+        for draft in drafts {
+            receipt.readBytes += draft.readBytes
+            receipt.addedBytes += draft.addedBytes
+        }
+        receipt.hadWrongStamps = drafts.count > 1 || !wrong.isEmpty
+        receipt.doubted = doubted.map(\.id)
+        let first: Int64 = doubted.map(\.sequence).min() ?? sequence
+        if receipt.hadWrongStamps { receipt.doubtedSince = former.last { $0.sequence < first }?.time ?? .zero }
         return try completed(receipt)
     }
 
-    /// Nil if all pieces must be read. Damage is an error, because restic would not store the lost data again before a repair.
-    private mutating func parent(_ newest: StoredBackup?) throws(BackupError) -> Parent? {
-        guard let newest, !content.readsAll, !content.disks.isEmpty else { return nil }
+    /// A backup that reads all needs nothing of its parent, and that one may be damaged.
+    private func wrongPieces(in draft: String, _ audit: BackupAudit) throws(BackupError) -> [BackupAudit.Piece] {
+        do { return try audit.wrongPieces(in: draft) } catch {
+            guard content.readsAll, [.damaged, .notFound].contains(error.kind) else { throw error }
+            return []
+        }
+    }
+
+    /// The marks come before the good backup, which would hide the evidence.
+    private func markBackups(lacking pieces: [BackupAudit.Piece], sequence: Int64, _ audit: BackupAudit, besides marked: [StoredBackup])
+        throws(BackupError) -> [StoredBackup]
+    {
+        let doubted: [StoredBackup] = try audit.doubtedBackups(lacking: pieces, sequence: sequence).filter { !marked.contains($0) }
+        try DoubtMark.write(for: doubted.filter { !$0.isDoubtful }.map(\.id), restic)
+        return doubted
+    }
+
+    /// Gives the disks the stamps that they inherit. Nil if there is no parent. Damage is an error unless all pieces are read, because
+    /// restic would not store the lost data again before a repair.
+    private mutating func audit(after former: [StoredBackup]) throws(BackupError) -> BackupAudit? {
+        guard let newest = former.last, !content.disks.isEmpty else { return nil }
         let old: Manifest
         do { old = try restic.manifest(of: newest.id) } catch {
-            guard [.notFound, .other].contains(error.kind) else { throw error }
+            guard [.notFound, .other].contains(error.kind) || error.kind == .damaged && content.readsAll else { throw error }
             return nil
         }
         var unchanged: [String: [Bool]] = [:]
@@ -96,7 +111,7 @@ struct BackupRun {
                     && Manifest.length(ofPiece: index, in: before.bytes) == Manifest.length(ofPiece: index, in: disk.bytes)
             }
         }
-        return Parent(id: newest.id, unchanged: unchanged)
+        return BackupAudit(former: former, disks: content.disks, unchanged: unchanged, restic: restic)
     }
 
     /// - Parameter expected: the bytes that restic must read.
@@ -104,8 +119,10 @@ struct BackupRun {
         -> BackupReceipt
     {
         let manifest = Manifest(content)
-        let disks = manifest.disks.map {
-            StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: $0.dataPieces * BackupImage.pieceBytes)
+        let disks = zip(manifest.disks, content.disks).map { saved, image in
+            var disk = StoredBackup.Disk(name: saved.name, bytes: saved.bytes, dataBytes: saved.dataPieces * BackupImage.pieceBytes)
+            disk.lineage = image.lineage
+            return disk
         }
         var backup = StoredBackup(id: "", subject: content.subject, time: content.time, sequence: sequence, disks: disks)
         var files = content.files
@@ -122,9 +139,9 @@ struct BackupRun {
         return BackupReceipt(backup: backup, readBytes: view.readBytes, addedBytes: summary.added ?? 0, hadWrongStamps: false)
     }
 
-    private func bytesToRead(sequence: Int64, parent: Parent?) -> Int64 {
+    private func bytesToRead(sequence: Int64, keeping kept: [String: [Bool]]?) -> Int64 {
         content.disks.reduce(0) { sum, disk in
-            let unchanged = parent?.unchanged[disk.name]
+            let unchanged = kept?[disk.name]
             let pieces = disk.stamps.indices.filter {
                 disk.stamps[$0] != 0 && (unchanged?[$0] != true || PieceView.isAudited($0, sequence: sequence))
             }
@@ -149,7 +166,7 @@ struct BackupRun {
             return try summary(of: program)
         } catch {
             guard server?.requests ?? 0 == 0, error.kind != .cancelled else { throw error }
-            guard bytesToRead(sequence: 0, parent: nil) <= min(Self.mostCopiedBytes, call.work.freeBytes / 4) else {
+            guard bytesToRead(sequence: 0, keeping: nil) <= min(Self.mostCopiedBytes, call.work.freeBytes / 4) else {
                 throw BackupError(.local, "cannot mount the disks for restic with FUSE: \(error.detail)")
             }
         }
@@ -161,36 +178,13 @@ struct BackupRun {
     private func summary(of program: WatchedProgram) throws(BackupError) -> Report {
         var summary = Report()
         do {
-            try reports(of: program, with: "\"summary\"") { summary = $0 }
+            try restic.documents(of: program, with: "\"summary\"") { (report: Report) in summary = report }
         } catch {
             // restic has saved a backup although it could not read a file. A restore would notice, but the list should not have it.
             if let id = summary.snapshot, Names.isIdentifier(id), error.kind != .cancelled { try restic.run(["forget", id]) }
             throw error
         }
         return summary
-    }
-
-    private func reports(of program: WatchedProgram, with mark: String, _ take: (Report) -> Void) throws(BackupError) {
-        var lines = LineSplitter()
-        try restic.run(program) { (part) throws(BackupError) in
-            for line in lines.add(part) {
-                // restic 0.14 may begin a line with the control characters that clear it.
-                if line.contains(mark), let start = line.firstIndex(of: "{") { take(try JSON.read(line[start...].utf8)) }
-            }
-        }
-    }
-
-    /// Whether the content of an audited piece has changed, although its stamp has not.
-    private func hasWrongStamps(_ draft: String, _ parent: Parent) throws(BackupError) -> Bool {
-        var isWrong = false
-        try reports(of: restic.program(["diff", "--json", "--no-lock", parent.id, draft]), with: "message_type") { report in
-            let names = (report.path ?? "").split(separator: "/")
-            guard report.modifier?.contains("M") == true, names.count == 3, let flags = parent.unchanged[String(names[0])],
-                let index = Int(names[2]), flags.indices.contains(index)
-            else { return }
-            if flags[index] { isWrong = true }
-        }
-        return isWrong
     }
 
     /// restic 0.14 names only the beginning of the identifier.

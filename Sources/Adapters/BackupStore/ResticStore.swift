@@ -44,6 +44,29 @@ package final class ResticStore: BackupStorePort {
         try await run(on: target) { (restic) throws(BackupError) in try restic.catalog(of: subject).backups }
     }
 
+    package func markAsDoubtful(_ backups: [String], in target: BackupAccess) async throws(BackupError) {
+        try await run(on: target) { (restic) throws(BackupError) in try DoubtMark.write(for: backups, restic) }
+    }
+
+    package func verify(_ backups: [UnreadBackup], in target: BackupAccess) async throws(BackupError) {
+        do throws(BackupError) {
+            try await run(on: target) { (restic) throws(BackupError) in try BackupVerification(restic).run(backups) }
+        } catch {
+            // Only a mount reads single files at little cost. A computer that cannot mount reads the whole backups.
+            guard error.kind == .local, backups.contains(where: { $0.base != nil }) else { throw error }
+            try await verify(backups.map { UnreadBackup(id: $0.id, base: nil) }, in: target)
+        }
+    }
+
+    package func changeKey(of target: BackupAccess, to key: String) async throws(BackupError) {
+        var changed: BackupAccess = target
+        changed.key = key
+        do throws(BackupError) {
+            if key != target.key { try await run(on: target) { (restic) throws(BackupError) in try restic.replaceKey(by: key) } }
+        } catch { throw error.hiding([key]) }
+        _ = try await open(changed, mayCreate: false)
+    }
+
     package func file(_ name: String, of backup: String, in target: BackupAccess) async throws(BackupError) -> [UInt8] {
         try await run(on: target) { (restic) throws(BackupError) in try restic.file(name, of: backup, limit: BackupContent.fileBytes) }
     }

@@ -43,6 +43,7 @@ extension VolumeStorage {
             let engine = engine(for: place)
             return StorageFindings(
                 identity: try await threads.run { (_) throws(StorageStop) in try engine.takeOver(isKnown: isKnown, as: attempt) })
+        case .release: return StorageFindings(isFileKept: true)
         case .backup: preconditionFailure("the storage was asked to work on a backup target")
         case .emptyBin(let place):
             let engine = engine(for: place)

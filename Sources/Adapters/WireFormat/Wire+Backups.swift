@@ -28,10 +28,11 @@ extension WireBackupCommand {
         case .putPlan(let definition, let new): (putPlan, isNew) = (WireBackupPlanDefinition(definition), new)
         case .removePlan(let plan): removePlan = plan.text
         case .runPlan(let plan, let minute): runPlan = WireBackupRun(BackupRun(plan: plan, slot: minute))
-        case .backUp(let machine, let name, let isOn):
+        case .backUp(let machine, let name, let isOn, let isWhole):
             backUp = WireField.text(machine)
             target = name?.text ?? ""
             freezes = isOn
+            readsAll = isWhole
         case .begin(let work, let name): (begin, target) = (WireBackupWork(work), name.text)
         case .forget(let backups, let name, let known):
             (forget, target) = (.with { $0.ids = backups }, name.text)
@@ -61,7 +62,8 @@ extension WireBackupCommand {
         case .runPlan(let wire): return .runPlan(try WireField.backupName(wire.plan), minute: try WireField.slot(wire.slot))
         case .backUp(let machine):
             return .backUp(
-                try WireField.machine(machine), target: target.isEmpty ? nil : try WireField.backupName(target), freezes: freezes)
+                try WireField.machine(machine), target: target.isEmpty ? nil : try WireField.backupName(target), freezes: freezes,
+                readsAll: readsAll)
         case .begin(let wire): return .begin(try wire.model(), target: try WireField.backupName(target))
         case .forget(let wire):
             return .forget(
@@ -180,7 +182,11 @@ extension WireBackupWork {
         self.init()
         if let known = work.run { run = WireBackupRun(known) }
         switch work {
-        case .backUp(let machine, _, let isOn): (backUp, freezes) = (machine.number, isOn)
+        case .backUp(let machine, _, let isOn, let isWhole):
+            backUp = machine.number
+            freezes = isOn
+            readsAll = isWhole
+        case .verify: verify = true
         case .savePool: savePool = true
         case .saveDisk(let volume): saveDisk = volume.number
         case .expire: expire = true
@@ -191,7 +197,9 @@ extension WireBackupWork {
 
     fileprivate func model() throws(WireError) -> BackupWork {
         switch kind {
-        case .backUp(let machine): return .backUp(VirtualMachineID(machine), run: hasRun ? try run.model() : nil, freezes: freezes)
+        case .backUp(let machine):
+            return .backUp(VirtualMachineID(machine), run: hasRun ? try run.model() : nil, freezes: freezes, readsAll: readsAll)
+        case .verify: return .verify
         case .savePool: return .savePool(try run.model())
         case .saveDisk(let volume): return .saveDisk(VolumeID(volume))
         case .expire: return .expire
@@ -208,6 +216,9 @@ extension WireBackupFindings {
         backup = found.backup
         reading = found.reading.rawValue
         isFrozen = found.isFrozen
+        isFreezeFailed = found.hasFailedFreeze
+        lacksBootFiles = found.lacksBootFiles
+        if let time = found.doubtedSince { doubtedSince = time.milliseconds }
         origins = found.origins.map { WireWriteOrigin($0) }
         holes = found.holes.map { hole in
             .with {
@@ -224,6 +235,9 @@ extension WireBackupFindings {
         var found = BackupFindings()
         found.reading = way
         found.isFrozen = isFrozen
+        found.hasFailedFreeze = isFreezeFailed
+        found.lacksBootFiles = lacksBootFiles
+        found.doubtedSince = hasDoubtedSince ? PoolTime(milliseconds: doubtedSince) : nil
         guard holes.count <= BackupFindings.mostHoles else { throw .outOfRange("backup.holes") }
         for hole in holes {
             let start = Int(hole.start)
@@ -254,6 +268,7 @@ extension WireBackupState {
                 $0.isTakenOver = target.isTakenOver
                 $0.isSuspect = target.isSuspect
                 $0.isCheckDue = target.isCheckDue
+                $0.isReadingDue = target.isReadingDue
                 $0.ledger = target.ledger.records.sorted { $0.key < $1.key }.map { WireBackupRecord($0.key, $0.value) }
             }
         }
@@ -290,6 +305,7 @@ extension WireBackupState {
                 $0.since = result.since.milliseconds
                 ($0.failure, $0.failedAt) = (WireMessage(result.failure), result.failedAt.milliseconds)
                 $0.due = result.due.map { WireBackupRun($0.run, failures: $0.failures) }
+                if let time = result.doubtedSince { $0.doubtedSince = time.milliseconds }
                 if let good = result.good { $0.good = WireBackupFindings(good) }
             }
         }
@@ -307,6 +323,7 @@ extension WireBackupState {
             target.isTakenOver = wire.isTakenOver
             target.isSuspect = wire.isSuspect
             target.isCheckDue = wire.isCheckDue
+            target.isReadingDue = wire.isReadingDue
             target.ledger = BackupLedger(Dictionary(wire.ledger.map { (BackupKey($0.key), $0.model) }) { first, _ in first })
             return target
         }
@@ -337,6 +354,7 @@ extension WireBackupState {
                 machine: wire.machine == 0 ? nil : VirtualMachineID(wire.machine), target: try WireField.backupName(wire.target),
                 since: PoolTime(milliseconds: wire.since))
             (result.failure, result.failedAt) = (try wire.failure.model(), PoolTime(milliseconds: wire.failedAt))
+            result.doubtedSince = wire.hasDoubtedSince ? PoolTime(milliseconds: wire.doubtedSince) : nil
             result.good = wire.hasGood ? try wire.good.model() : nil
             result.due = try wire.due.converted { (due) throws(WireError) in .init(run: try due.model(), failures: Int(due.failures)) }
             return result
@@ -357,10 +375,13 @@ extension WireTargetReport {
         found = report.found.map(\.number)
         missing = report.missing.map(\.number)
         damaged = report.damaged.map(\.number)
+        verified = report.verified.map(\.number)
+        doubtful = report.doubtful.map(\.number)
     }
 
     fileprivate func model() throws(WireError) -> TargetReport {
-        guard [released, found, missing, damaged].allSatisfy({ $0.count <= BackupLedger.limit }) else { throw .outOfRange("target_report") }
+        let lists: [[UInt64]] = [released, found, missing, damaged, verified, doubtful]
+        guard lists.allSatisfy({ $0.count <= BackupLedger.limit }) else { throw .outOfRange("target_report") }
         var report = TargetReport()
         report.job = hasJob ? TaskID(job) : nil
         report.attempt = Int(attempt)
@@ -371,6 +392,8 @@ extension WireTargetReport {
         report.found = found.map { BackupKey($0) }
         report.missing = missing.map { BackupKey($0) }
         report.damaged = damaged.map { BackupKey($0) }
+        report.verified = verified.map { BackupKey($0) }
+        report.doubtful = doubtful.map { BackupKey($0) }
         return report
     }
 }
@@ -386,6 +409,7 @@ extension WireBackupRecord {
         isLost = record.isLost
         isReleased = record.isReleased
         isForeign = record.isForeign
+        isDoubtful = record.isDoubtful
     }
 
     fileprivate var model: BackupLedger.Record {
@@ -396,6 +420,7 @@ extension WireBackupRecord {
         record.isLost = isLost
         record.isReleased = isReleased
         record.isForeign = isForeign
+        record.isDoubtful = isDoubtful
         return record
     }
 }

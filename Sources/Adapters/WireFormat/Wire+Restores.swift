@@ -10,6 +10,7 @@ extension WireBackupSource {
         bytes = source.bytes
         allowsHoles = source.allowsHoles
         isTest = source.isTest
+        if let known = source.lineage { lineage = WireUuid(known) }
         spaceMebibytes = Int64(source.space.count)
     }
 
@@ -18,6 +19,7 @@ extension WireBackupSource {
         var source = BackupSource(target: name, backup: backup, disk: disk, bytes: bytes)
         source.allowsHoles = allowsHoles
         source.isTest = isTest
+        source.lineage = hasLineage ? lineage.model : nil
         source.space = try WireField.size(spaceMebibytes, "backup_source.space_mebibytes")
         return source
     }
@@ -41,6 +43,9 @@ extension WireRestoreCommand {
         case .replace(let reference, let change, let disks, let keepsDisks):
             (machine, volumes) = (WireField.text(reference), disks.map { WireCreateVolume($0) })
             replace = .with { ($0.change, $0.keepsDisks) = (WireChangeConfiguration(change), keepsDisks) }
+        case .despiteLock(let reference, let inner):
+            machine = WireField.text(reference)
+            despiteLock = WireCommand(inner)
         case .attach(let reference, let change, let disk):
             machine = WireField.text(reference)
             volumes = [WireCreateVolume(disk)]
@@ -63,6 +68,12 @@ extension WireRestoreCommand {
         case .create(let wire): return .create(try Self.part(wire.creation), then: try wire.details.converted(Self.part))
         case .replace(let wire):
             return .replace(try WireField.machine(machine), try wire.change.model(), disks, keepsDisks: wire.keepsDisks)
+        case .despiteLock(let wire):
+            // No command nests deeper.
+            if case .restore(let inner) = wire.kind, case .replace? = inner.kind {
+                return .despiteLock(try WireField.machine(machine), try wire.model())
+            }
+            return .despiteLock(try WireField.machine(machine), try Self.part(wire))
         case .attach(let wire):
             guard disks.count == 1 else { throw .outOfRange("restore.volumes") }
             return .attach(try WireField.machine(machine), try wire.model(), disks[0])

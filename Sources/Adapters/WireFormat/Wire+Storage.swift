@@ -108,6 +108,7 @@ extension WireRepositoryRequest {
         case .remove: remove = true
         case .overcommit(let percent): overcommitPercent = Int64(percent)
         case .emptyBin: emptyBin = true
+        case .compared(let newer): compared = .with { $0.machines = newer.map(\.number) }
         case .source(let new): source = WireStorageSource(new)
         case .lock(let server, let session):
             lock.server = server.number
@@ -124,6 +125,7 @@ extension WireRepositoryRequest {
         case .remove: return .remove
         case .overcommitPercent(let percent): return .overcommit(percent: Int(clamping: percent))
         case .emptyBin: return .emptyBin
+        case .compared(let wire): return .compared(newer: wire.machines.map { VirtualMachineID($0) })
         case .source(let wire): return .source(try wire.model())
         case .lock(let wire): return .lock(try WireField.server(wire.server, "lock.server"), SessionNumber(wire.session))
         case .unlock(let wire): return .unlock(try WireField.server(wire.server, "unlock.server"), takenAt: LogIndex(wire.takenAt))

@@ -52,6 +52,8 @@ extension WireRepositoryState {
         if let task = repository.job { job = task.number }
         changedAt = repository.changedAt.number
         overcommitPercent = Int64(repository.overcommitPercent)
+        if let index = repository.recoveredAt { recoveredAt = index.number }
+        outdatedMachines = repository.outdatedMachines.map(\.number)
         if let known = repository.source { source = WireStorageSource(known) }
         if let held = repository.lock {
             lock.server = held.server.number
@@ -65,6 +67,8 @@ extension WireRepositoryState {
             id: RepositoryID(id), name: try WireField.repositoryName(name), place: try place.model(), job: hasJob ? TaskID(job) : nil,
             changedAt: LogIndex(changedAt))
         if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
+        repository.recoveredAt = hasRecoveredAt ? LogIndex(recoveredAt) : nil
+        repository.outdatedMachines = outdatedMachines.map { VirtualMachineID($0) }
         if hasSource { repository.source = try source.model() }
         if hasLock {
             repository.lock = RepositoryLock(server: try WireField.server(lock.server, "lock.server"), takenAt: LogIndex(lock.takenAt))
@@ -103,6 +107,8 @@ extension WireVolumeState {
         fileBytes = volume.fileBytes
         if let machine = volume.madeWith { madeWith = machine.number }
         wasMadeEmpty = volume.wasMadeEmpty
+        provenance = volume.provenance?.rawValue ?? ""
+        if let known = volume.predecessor { predecessor = WireUuid(known) }
         formerRepositories = volume.formerRepositories.map(\.number)
         if let use = volume.formerUse {
             formerUse.machine = use.machine.number
@@ -125,6 +131,9 @@ extension WireVolumeState {
         volume.wasReady = wasReady
         volume.isRaw = isRaw
         volume.wasMadeEmpty = wasMadeEmpty
+        volume.provenance = VolumeProvenance(rawValue: provenance)
+        guard provenance.isEmpty || volume.provenance != nil else { throw .unknown("volume.provenance") }
+        volume.predecessor = hasPredecessor ? predecessor.model : nil
         volume.formerRepositories = formerRepositories.map { RepositoryID($0) }
         volume.fileBytes = fileBytes
         if hasFormerUse {

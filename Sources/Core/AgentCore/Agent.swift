@@ -283,7 +283,7 @@ package struct Agent: Sendable {
         case .progress(let session, let tasks): progress.receive(tasks, session: session, of: sender, state, progressPass)
         case .progressWanted: progress.answer(sender, state, progressPass, &effects)
         case .progressTold(let tasks): progress.receiveAnswer(tasks, from: sender, progressPass, &effects)
-        case .clock(let wall): clocks.note(wall, of: sender, at: now.monotonic)
+        case .clock(let wall): noteClock(wall, of: sender)
         case .session(let session): heardSession(session, of: sender)
         case .relay(let inner, let peer): passOn(inner, from: sender, to: peer, &effects)
         case .relayed(let inner, let origin):

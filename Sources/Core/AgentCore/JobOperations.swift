@@ -40,7 +40,7 @@ struct JobOperations {
         case .restoreMemory(let volume): memory.flatMap { to in place(of: volume).map { .restoreMemory($0, to: to) } }
         case .make(let volume, let origin): state.volumes[volume].flatMap { making(of: $0, from: origin, in: job.id) }
         case .resize(let volume, let size): place(of: volume).map { .resize($0, to: size) }
-        case .delete(let volume): place(of: volume).map { .delete($0) }
+        case .delete(let volume): place(of: volume).map { state.volumes[volume]?.isUnadopted == true ? .release($0) : .delete($0) }
         case .move(let step): DiskMoveOperations(state).operation(of: step, in: job.id)
         }
     }
@@ -143,7 +143,7 @@ extension StorageOperation {
         case .move(.mirror): .copying
         case .move(.settle): .other
         case .move(.discard): .deletingVolume
-        case .delete, .emptyBin: .deletingVolume
+        case .delete, .release, .emptyBin: .deletingVolume
         }
     }
 }

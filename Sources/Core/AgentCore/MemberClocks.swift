@@ -1,6 +1,23 @@
-import PoolModel
+package import PoolModel
 import PoolStateMachine
 import RaftCore
+
+/// The real time at one instant, as far as the clocks of the voters tell.
+package struct AgreedTime: Hashable, Sendable {
+    package let time: AgentTime
+    /// Whether the clocks of a majority show this time. Nothing may be deleted by any other time.
+    package let isProven: Bool
+    /// Whether this server's clock differs from another one, and no majority has its time.
+    package let isOwnClockWrong: Bool
+    /// How far two right clocks may differ.
+    package let tolerance: Duration
+
+    /// The time at a later reading of this server's clocks. A jump of its wall clock changes nothing.
+    package func wall(at now: AgentTime) -> PoolTime {
+        let continued: PoolTime = time.wall(at: now.monotonic)
+        return now.wall.isNear(continued, tolerance) ? now.wall : continued
+    }
+}
 
 /// The clocks of the other voters. Pool time never goes back by itself, so one wrong clock of a master could put it ahead for ever.
 struct MemberClocks: Sendable {
@@ -9,6 +26,8 @@ struct MemberClocks: Sendable {
     /// This server's clocks when a majority last agreed with its wall clock.
     private var confirmed: AgentTime?
     var nextReport = MonotonicInstant.zero
+    /// Nil before the agent's first step.
+    fileprivate var agreed: AgreedTime?
     /// Whether the log has a warning about this server's clock, and about the pool's time, that still applies.
     var hasWarnedOfClock = false
     var hasWarnedOfPoolTime = false
@@ -18,6 +37,21 @@ struct MemberClocks: Sendable {
 
     mutating func note(_ wall: PoolTime, of server: ServerID, at instant: MonotonicInstant) {
         readings[server] = AgentTime(monotonic: instant, wall: wall)
+    }
+
+    /// The time for stamps and for the end of lifetimes.
+    ///
+    /// - Parameter floor: the pool's time. If no majority agrees, a clock that is behind it is the wrong one.
+    mutating func agree(at now: AgentTime, on server: ServerID, voters: [ServerID], tolerance: Duration, floor: PoolTime) -> AgreedTime {
+        var time: PoolTime = self.time(at: now, on: server, voters: voters, tolerance: tolerance)
+        // The other clocks have jumped ahead. Time that stands still does less harm.
+        if now.wall < time, confirmed?.wall(at: now.monotonic).isNear(now.wall, tolerance) == true { time = now.wall }
+        let clocks: [PoolTime] = knownClocks(at: now, on: server, voters)
+        func hasMajority(_ time: PoolTime) -> Bool { clocks.count { $0.isNear(time, tolerance) } > voters.count / 2 }
+        if !hasMajority(time), time + tolerance < floor { time = clocks.last { floor <= $0 + tolerance } ?? time }
+        return AgreedTime(
+            time: AgentTime(monotonic: now.monotonic, wall: time), isProven: hasMajority(time),
+            isOwnClockWrong: !hasMajority(now.wall) && clocks.contains { !$0.isNear(now.wall, tolerance) }, tolerance: tolerance)
     }
 
     /// Returns the time for the commands of a master: its own clock, unless the other voters contradict it.
@@ -69,13 +103,36 @@ extension PoolCommand {
 }
 
 extension Agent {
-    /// Reports this server's clock to the other voters. Each of them may become master, and must know the clocks before its first command.
+    /// For the work beside the event loop. Nil before the agent's first step.
+    package var agreedTime: AgreedTime? { clocks.agreed }
+
+    /// The real time, as far as this server knows it.
+    var realTime: PoolTime { clocks.agreed?.wall(at: now) ?? now.wall }
+
+    mutating func noteClock(_ wall: PoolTime, of server: ServerID) {
+        clocks.note(wall, of: server, at: now.monotonic)
+        agreeOnTime()
+    }
+
+    private mutating func agreeOnTime() {
+        clocks.agreed = clocks.agree(
+            at: now, on: identity.server, voters: raft.configuration.voters, tolerance: settings.clockTolerance, floor: state.poolTime)
+    }
+
+    /// Agrees on the time again once a second, and after a jump of this server's clock.
+    private mutating func followClocks() {
+        guard let known = clocks.agreed, now.monotonic - known.time.monotonic < .seconds(1) else { return agreeOnTime() }
+        if !known.isOwnClockWrong, known.wall(at: now) != now.wall { agreeOnTime() }
+    }
+
+    /// Reports a voter's clock to all members. Each of them stamps and deletes data, and a voter may become master.
     mutating func reportClock(_ effects: inout [AgentEffect]) {
+        followClocks()
         guard now.monotonic >= clocks.nextReport else { return }
         clocks.nextReport = now.monotonic + settings.clockReport
         let voters = raft.configuration.voters
         guard voters.contains(identity.server) else { return }
-        for voter in voters where voter != identity.server { effects.append(.send(.clock(now.wall), to: voter)) }
+        for member in raft.configuration.members where member != identity.server { effects.append(.send(.clock(now.wall), to: member)) }
     }
 
     /// The real time, as far as this master knows it. It warns once if that is not its own clock.
@@ -111,15 +168,15 @@ extension Agent {
     }
 
     /// Limits the time of an entry before this master proposes it. The time comes from the clock of the server that received the command.
-    /// If that clock is too far ahead, tokens would expire in the whole pool. Such an entry gets the master's time.
-    ///
-    /// No clock moves the pool's time to later than this master's own one. If that one is behind, the pool's time only stands still.
+    /// If that clock is too far ahead, tokens would expire in the whole pool. If it is too far behind, a new snapshot would have expired
+    /// already. Such an entry gets the agreed time.
     mutating func timed(_ entry: PoolEntry, from server: ServerID, _ effects: inout [AgentEffect]) -> PoolEntry {
         let real = masterTime(&effects)
         if entry.command.correctsTime { return entry.proposed(at: real) }
-        let time = min(real, now.wall)
-        guard entry.proposedAt > time + settings.clockTolerance else { return entry }
-        if server != identity.server, duties.isClockNews(of: server, at: now.monotonic) {
+        followClocks()
+        let time: PoolTime = realTime
+        guard !entry.proposedAt.isNear(time, settings.clockTolerance) else { return entry }
+        if entry.proposedAt > time, server != identity.server, duties.isClockNews(of: server, at: now.monotonic) {
             effects.append(
                 .notice(
                     .warning, .peerClockAhead(server: serverName(server), seconds: entry.proposedAt.seconds(after: time))))

@@ -172,7 +172,7 @@ extension StorageOperation {
         case .prepare(let place), .takeOver(let place, _), .emptyBin(let place): [place]
         case .create(let volume, _), .keepMemory(let volume, _), .restoreMemory(let volume, _), .restore(let volume, _),
             .fetch(let volume, _, _), .receive(let volume, _, _, _, _), .download(let volume, _, _, _),
-            .adopt(let volume), .resize(let volume, _), .delete(let volume), .move(.discard(let volume)):
+            .adopt(let volume), .resize(let volume, _), .delete(let volume), .release(let volume), .move(.discard(let volume)):
             [volume.repository]
         case .copy(let volume, let other, _), .importDisk(let volume, let other, _, _), .move(.mirror(let volume, let other, _)),
             .move(.settle(let volume, let other)):

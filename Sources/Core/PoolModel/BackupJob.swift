@@ -10,7 +10,7 @@ package enum BackupCommand: Hashable, Sendable {
     /// has run, and missed slots run once. An administrator's command runs the plan outside its schedule.
     case runPlan(BackupName, minute: Int64)
     /// Begins a backup outside all plans. Without a target, it goes to that of the machine's first plan, or to the first one of the pool.
-    case backUp(MachineReference, target: BackupName?, freezes: Bool)
+    case backUp(MachineReference, target: BackupName?, freezes: Bool, readsAll: Bool = false)
     /// Begins a job. Administrators check targets and save disks, and the master begins all that is due.
     case begin(BackupWork, target: BackupName)
     /// Deletes backups. `owners` may do that too: they are set only if all are manual backups of one machine.
@@ -36,12 +36,14 @@ package struct BackupRun: Hashable, Sendable {
 
 /// The work of a job on a target.
 package enum BackupWork: Hashable, Sendable {
-    /// `run` is nil for a manual backup.
-    case backUp(VirtualMachineID, run: BackupRun?, freezes: Bool)
+    /// `run` is nil for a manual backup. With `readsAll`, the backup trusts no record of changes, and tests that record.
+    case backUp(VirtualMachineID, run: BackupRun?, freezes: Bool, readsAll: Bool = false)
     /// Saves a disk that no machine has.
     case saveDisk(VolumeID)
     /// Saves the description of the pool.
     case savePool(BackupRun)
+    /// Reads the new data of the plans' newest backups from the target.
+    case verify
     /// Deletes the backups that the plans do not keep.
     case expire
     case forget([String])
@@ -51,19 +53,19 @@ package enum BackupWork: Hashable, Sendable {
     /// Whether the job needs the target for itself.
     package var isExclusive: Bool {
         switch self {
-        case .backUp, .saveDisk, .savePool: false
+        case .backUp, .saveDisk, .savePool, .verify: false
         case .expire, .forget, .check: true
         }
     }
 
-    package var machine: VirtualMachineID? { if case .backUp(let id, _, _) = self { id } else { nil } }
+    package var machine: VirtualMachineID? { if case .backUp(let id, _, _, _) = self { id } else { nil } }
     package var disk: VolumeID? { if case .saveDisk(let id) = self { id } else { nil } }
 
     package var run: BackupRun? {
         switch self {
-        case .backUp(_, let run, _): run
+        case .backUp(_, let run, _, _): run
         case .savePool(let run): run
-        case .saveDisk, .expire, .forget, .check: nil
+        case .saveDisk, .verify, .expire, .forget, .check: nil
         }
     }
 }
@@ -127,6 +129,12 @@ package struct BackupFindings: Hashable, Sendable {
     package var added = Mebibytes.zero
     package var reading = BackupReading.changes
     package var isFrozen = false
+    /// Whether the guest was asked to freeze its file systems, and has not.
+    package var hasFailedFreeze = false
+    /// Whether the server could not read the kernel or the ramdisk of the machine.
+    package var lacksBootFiles = false
+    /// After an audit has failed: the machine's backups since this time may lack a write, at each target.
+    package var doubtedSince: PoolTime?
     /// The number of deleted backups.
     package var deleted = 0
     /// The days of the object lock that a check has found.
@@ -151,6 +159,15 @@ package struct BackupFindings: Hashable, Sendable {
                 holes.append(part)
             }
         }
+    }
+
+    /// The findings that the agents of data format 1 can read.
+    package var inFormat1: BackupFindings {
+        var findings: BackupFindings = self
+        findings.hasFailedFreeze = false
+        findings.lacksBootFiles = false
+        findings.doubtedSince = nil
+        return findings
     }
 
     package static func isIdentifier(_ text: String) -> Bool {
@@ -179,6 +196,8 @@ package struct BackupResult: Hashable, Sendable {
     /// The cause of the failure of the last job. Empty after a good one.
     package var failure = Message.empty
     package var failedAt = PoolTime.zero
+    /// An audit at another target has put the later backups in doubt. The next backup marks them at this target.
+    package var doubtedSince: PoolTime?
     /// At most one for each plan.
     package var due: [Due] = []
 
@@ -200,7 +219,7 @@ package struct BackupOperation: Hashable, Sendable {
     }
 
     package let work: BackupWork
-    package let target: BackupTarget
+    package private(set) var target: BackupTarget
     package let pool: PoolSummary
     package var job: TaskID?
     package var attempt = 0
@@ -220,5 +239,12 @@ package struct BackupOperation: Hashable, Sendable {
         self.work = work
         self.target = target
         self.pool = pool
+    }
+
+    /// The operation with later findings about its target.
+    package func with(_ newer: BackupTarget) -> BackupOperation {
+        var operation: BackupOperation = self
+        operation.target = newer
+        return operation
     }
 }

@@ -23,12 +23,24 @@ package struct TargetReport: Hashable, Sendable {
     package var found: [BackupKey] = []
     package var missing: [BackupKey] = []
     package var damaged: [BackupKey] = []
+    /// The backups of which all data has been read by now.
+    package var verified: [BackupKey] = []
+    /// The backups that the target marks as doubtful.
+    package var doubtful: [BackupKey] = []
     /// If it is set, a check has found all backups intact but the `damaged` ones.
     package var checked: Extent?
     /// Whether the target has damage whose extent is not known.
     package var isSuspect = false
 
     package init() {}
+
+    /// The part that the agents of data format 1 can read.
+    package var inFormat1: TargetReport {
+        var report: TargetReport = self
+        report.verified = []
+        report.doubtful = []
+        return report
+    }
 }
 
 /// The backups that a target must have, with the last findings about each.
@@ -39,6 +51,8 @@ package struct BackupLedger: Hashable, Sendable {
         /// The checks of a quarter that the backup has passed since then: 0 to 3.
         package var quarters = 0
         package var isDamaged = false
+        /// Whether the backup may lack a write, or may not show one moment. No check can end that.
+        package var isDoubtful = false
         /// Whether the target lacks the backup, although the pool has not deleted it.
         package var isLost = false
         /// Whether the pool has decided to delete the backup. Its absence is then no loss.
@@ -93,6 +107,7 @@ package struct BackupLedger: Hashable, Sendable {
         }
         for key in report.released { records[key]?.isReleased = true }
         for key in report.damaged { records[key]?.noteDamage() }
+        for key in report.doubtful { records[key]?.isDoubtful = true }
         for key in report.missing {
             guard let record = records[key] else { continue }
             if record.isReleased || record.isForeign { records[key] = nil } else { records[key]?.isLost = true }
@@ -117,6 +132,12 @@ package struct BackupLedger: Hashable, Sendable {
         record.quarters = extent == .all ? 0 : (record.quarters + 1) % 4
         if record.quarters == 0 { record.verifiedAt = time }
         records[key] = record
+    }
+
+    /// Records a reading that has trusted the data of an older backup. So it ends no damage.
+    fileprivate mutating func confirm(_ key: BackupKey, at time: PoolTime) {
+        guard let record = records[key], !record.isDamaged, !record.isLost else { return }
+        pass(key, .all, at: time)
     }
 
     package mutating func dropVerifications() {
@@ -156,6 +177,12 @@ extension BackupTarget {
         return ledger.damagedCount > 0 ? .backupsAreDamaged(count: ledger.damagedCount, name: name) : nil
     }
 
+    /// The number of listed backups that are doubtful.
+    package var doubtfulCount: Int {
+        let hidden: Set<BackupKey> = Set(rejected.map { BackupKey(of: $0) })
+        return ledger.records.count { $0.value.isDoubtful && !$0.value.isLost && !hidden.contains($0.key) }
+    }
+
     /// Whether the retention may run. After a loss or unknown damage, the old backups may be the only ones that can be restored.
     package var mayExpire: Bool { !isSuspect && ledger.lostCount == 0 }
 
@@ -188,6 +215,7 @@ extension BackupTarget {
         // The list does not show whether the data has come back too.
         if ledger.regainsBackup(by: report) { suspect() }
         ledger.take(report, isOwner: isOwner, at: index)
+        for key in report.verified where !isSuspect { ledger.confirm(key, at: time) }
         guard let extent = report.checked, extent == .all || !isSuspect else { return }
         isSuspect = false
         isCheckDue = false

@@ -117,6 +117,8 @@ package struct BackupTarget: Hashable, Sendable {
     package var expiryFailure = Message.empty
     /// Whether a plan has stored a backup since the retention was applied.
     package var isExpiryDue = false
+    /// Whether a plan has stored a backup that nobody has read yet.
+    package var isReadingDue = false
     package var ledger = BackupLedger()
     /// Whether a job has found that another pool owns the target now.
     package var isTakenOver = false
@@ -157,6 +159,13 @@ extension BackupAccess {
         shown.privateKey = ""
         shown.source = source?.withoutSecret
         return shown
+    }
+
+    /// Whether the key is the title of a recovery sheet or a comment. Release 0.1.0 took the first line of any file as the key.
+    package var hasGuessableKey: Bool {
+        let words: [Substring] = key.split(separator: " ")
+        guard words.count > 1 else { return false }
+        return words.contains("RECOVERY") || ["#", ";", "//"].contains(where: key.hasPrefix) || key.hasSuffix(":")
     }
 
     /// The reason why the pool refuses this access. It repeats no value, because a secret may have been typed in the wrong place.

@@ -13,6 +13,7 @@ package struct FailedChecks: Hashable, Sendable {
     package static let unwritable = "repository-unwritable"
     package static let fullDisk = "data-disk-nearly-full"
     package static let unusableDisk = "data-directory-unusable"
+    package static let wrongClock = "clock-wrong"
     package static let inactiveHolder = "lease-holder-inactive"
 
     package init(codes: [String] = [], repositories: [UniqueIdentifier] = [], silent: [UniqueIdentifier] = []) {
@@ -24,6 +25,8 @@ package struct FailedChecks: Hashable, Sendable {
     package func adding(silent identities: [UniqueIdentifier]) -> FailedChecks {
         identities.isEmpty ? self : FailedChecks(codes: codes + [Self.silence], repositories: repositories, silent: silent + identities)
     }
+
+    package func adding(_ code: String) -> FailedChecks { FailedChecks(codes: codes + [code], repositories: repositories, silent: silent) }
 
     var listedRepositories: Int { repositories.count + silent.count }
     package var isEmpty: Bool { codes.isEmpty && repositories.isEmpty }

@@ -35,7 +35,6 @@ package struct MachineSnapshot: Hashable, Sendable {
     package var disks: [SnapshotDisk] = []
     package var memory: SnapshotMemory?
     package var consistency = SnapshotConsistency.poweredOff
-    /// The proposer's clock.
     package let createdAt: PoolTime
     /// The master deletes the snapshot after this time. Nil keeps it.
     package var expiresAt: PoolTime?

@@ -100,6 +100,10 @@ package struct Repository: Hashable, Sendable {
     /// Nil if the operator attaches the storage.
     package var source: StorageSource?
     package var lock: RepositoryLock?
+    /// The first index that a recovery may have lost, until a server has compared the descriptions with the pool (hazard B21).
+    package var recoveredAt: LogIndex?
+    /// The machines whose description here is newer than the pool's state, by number. They wait for an operator.
+    package var outdatedMachines: [VirtualMachineID] = []
 
     package var connection: StorageConnection? { source.map { StorageConnection(location: place.location, source: $0) } }
     package var takesDisks: Bool { source?.kind.takesDisks ?? true }

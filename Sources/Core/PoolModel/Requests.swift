@@ -115,7 +115,17 @@ extension PoolCommand {
     package static let newestFormat = 2
 
     /// The oldest data format that has this command, with all fields that it uses and all commands inside it.
-    package var minimumFormat: Int { 1 }
+    package var minimumFormat: Int {
+        switch self {
+        case .backup(.backUp(_, _, _, readsAll: true)), .backup(.begin(.verify, _)): 2
+        case .backup(.begin(.backUp(_, _, _, readsAll: true), _)): 2
+        case .backup(.report(let report, _)): report == report.inFormat1 ? 1 : 2
+        case .storageReported(_, _, _, _, .done(let findings)): findings.backup == findings.backup?.inFormat1 ? 1 : 2
+        case .repository(_, .compared), .restore(.despiteLock): 2
+        case .restore(.create(let creation, let details)): ([creation] + details).map(\.minimumFormat).max() ?? 1
+        default: newVolumes.contains { $0.origin.lineage != nil } ? 2 : 1
+        }
+    }
 }
 
 extension PoolCommand {
@@ -126,8 +136,21 @@ extension PoolCommand {
         case .createMachine(let definition), .restore(.test(_, let definition, _)): definition.volumes
         case .createTemplate(let definition): definition.volumes
         case .restore(.replace(_, _, let volumes, _)): volumes
-        case .restore(.create(let command, _)): command.newVolumes
+        case .restore(.create(let command, _)), .restore(.despiteLock(_, let command)): command.newVolumes
         default: []
+        }
+    }
+}
+
+extension VolumeOrigin {
+    /// See `BackupSource.lineage`.
+    package var lineage: UniqueIdentifier? { if case .backup(let source) = self { source.lineage } else { nil } }
+
+    package var provenance: VolumeProvenance? {
+        switch self {
+        case .adopted: .adoption
+        case .backup: .backup
+        default: nil
         }
     }
 }

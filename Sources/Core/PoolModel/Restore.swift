@@ -12,6 +12,8 @@ package struct BackupSource: Hashable, Sendable {
     package var isTest = false
     /// The free space without which the restore does not begin.
     package var space = Mebibytes.zero
+    /// The `Volume.lineage` of the saved disk, if that disk itself comes back. Nil for a copy.
+    package var lineage: UniqueIdentifier?
 
     package init(target: BackupName, backup: String, disk: String, bytes: Int64) {
         self.target = target
@@ -48,6 +50,8 @@ package enum RestoreCommand: Hashable, Sendable {
     /// Restores disks beside those of a machine that is off. The machine gets the new configuration when all of them are complete.
     /// The former disks then go to the bin, unless `keepsDisks` is set.
     case replace(MachineReference, ConfigurationChange, [VolumeDefinition], keepsDisks: Bool)
+    /// Unlocks a machine, carries out the command, and locks the machine again in the same entry.
+    indirect case despiteLock(MachineReference, PoolCommand)
     /// Restores one disk, and then attaches it.
     case attach(MachineReference, DeviceChange, VolumeDefinition)
     /// Creates a machine without a network from a backup of the named one, starts it, and deletes it after the verdict.

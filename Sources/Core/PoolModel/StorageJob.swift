@@ -146,6 +146,8 @@ package enum StorageOperation: Hashable, Sendable {
     case move(DiskMoveOperation)
     /// Moves the volume into the repository's bin, which keeps it for a day. A file without the volume's note stays.
     case delete(VolumePlace)
+    /// Gives up a volume, and leaves its file as it is.
+    case release(VolumePlace)
 }
 
 /// The result of a storage operation.

@@ -78,6 +78,14 @@ package enum VolumeState: Hashable, Sendable {
     }
 }
 
+/// The place from which the content of a volume has come.
+package enum VolumeProvenance: String, Hashable, Sendable {
+    /// The file existed before the volume, and may be somebody's only copy.
+    case adoption
+    /// A restore has made the file.
+    case backup
+}
+
 /// A disk, an ISO file or another file of the pool's storage.
 package struct Volume: Hashable, Sendable {
     package let id: VolumeID
@@ -111,6 +119,10 @@ package struct Volume: Hashable, Sendable {
     package var formerRepositories: [RepositoryID] = []
     /// Whether the volume began without content, and not as a copy.
     package var wasMadeEmpty = false
+    /// Nil for all other origins, and for a volume that is older than data format 2.
+    package var provenance: VolumeProvenance?
+    /// The `lineage` of the volume whose place this one has taken, by a move or by a restore.
+    package var predecessor: UniqueIdentifier?
     /// At most one for each backup target. Their changes give the volume no new version.
     package var writeRecords: [WriteRecord] = []
     /// Set for the kind `export`.
@@ -121,6 +133,12 @@ package struct Volume: Hashable, Sendable {
     package var isRaw = false
     /// The length of its upload, or of the file of an export. 0 for other origins.
     package var fileBytes: Int64 = 0
+
+    /// Names a disk in backups. Unlike its name and its number, it stays the same for the life of the disk.
+    package var lineage: UniqueIdentifier { predecessor ?? label.identity }
+
+    /// Whether its adoption has not succeeded. The file at its path is then not the pool's to delete.
+    package var isUnadopted: Bool { provenance == .adoption && !wasReady }
 
     /// The volume as a part of another message.
     package var mention: Message { .namedVolume(kind: kind, volume: name) }
@@ -263,6 +281,8 @@ package enum RepositoryRequest: Hashable, Sendable {
     case lock(ServerID, SessionNumber)
     /// A server gives its lock back. Void for any other lock.
     case unlock(ServerID, takenAt: LogIndex)
+    /// A server has compared the descriptions with a recovered pool. These machines have a newer vm.cfg there.
+    case compared(newer: [VirtualMachineID])
     /// Takes the repository out of the pool. Its files stay. Refused while a virtual machine or a job uses a volume of it.
     case remove
 }

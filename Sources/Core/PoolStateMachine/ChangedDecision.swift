@@ -7,8 +7,22 @@ struct ChangedDecision: Sendable {
     /// It stores no author of a member, so nothing tells a harmful rule from that of a manager, and there is no repair.
     static let ruleIsReviewedAfterChange: ChangedDecision = ChangedDecision(format: 2)
 
+    /// A volume records whether it was adopted or restored, and which disk it continues.
+    static let volumeKnowsItsPast: ChangedDecision = ChangedDecision(format: 2)
+
+    /// The life of a snapshot counts from the pool's time. Format 1 takes the proposer's clock, also if that is behind.
+    static let lifetimeCountsFromPoolTime: ChangedDecision = ChangedDecision(format: 2)
+
+    /// The pool reads the new data of its plans' backups, and servers report doubts, failed freezes and missing boot files.
+    static let backupsAreProved: ChangedDecision = ChangedDecision(format: 2)
+
+    /// After a recovery, machines wait until a server has compared their descriptions with the pool.
+    static let recoveryAwaitsDescriptions: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
-    static let all: [ChangedDecision] = [.ruleIsReviewedAfterChange]
+    static let all: [ChangedDecision] = [
+        .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
+    ]
 
     /// The first format with the new decision.
     let format: Int

@@ -150,6 +150,7 @@ extension PoolState {
     }
 
     private mutating func carryOut(_ request: RepositoryRequest, on repository: RepositoryReference) throws(Refused) -> CommandResult {
+        if case .compared(let newer) = request { return try NewerDescriptions.take(newer, in: repository, &self) }
         if case .remove = request { try AvailabilityReview(self).approveRemoval(of: repository) }
         if case .source(let source) = request { try SourceReview(self).check(source, for: try storage.existing(repository)) }
         var isGuarded = false
@@ -225,7 +226,7 @@ extension PoolState {
         case .server(let server, _): member(server)?.changedAt
         case .maintain(.evacuate(let server)), .maintain(.bringBack(let server)): member(server)?.changedAt
         case .changeSettings: pool == nil ? nil : settings.changedAt
-        case .backup(.backUp(let machine, _, _)): self.machine(machine)?.changedAt
+        case .backup(.backUp(let machine, _, _, _)): self.machine(machine)?.changedAt
         case .backup(.putPlan(let plan, false)): backups.plans[plan.name]?.changedAt
         case .backup(.putTarget(let target, false)): backups.targets[target.name]?.changedAt
         case .network(.change(let name, _)), .network(.delete(let name)): networks[name.text]?.changedAt

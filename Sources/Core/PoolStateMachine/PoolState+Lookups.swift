@@ -72,7 +72,8 @@ extension PoolState {
     /// The status can be reset at other times too, so that a command for many machines succeeds. But that changes only an Error.
     package func allowedOperations(of machine: VirtualMachine) -> [MachineOperation] {
         let allowed = machine.allowedOperations.filter { operation in
-            (!machine.isLocked || operation.isAllowedUnderLock) && (operation != .resetStatus || machine.status == .error)
+            (!machine.isLocked || operation.isAllowedUnderLock)
+                && (operation != .resetStatus || machine.status == .error || repository(outdating: machine.id) != nil)
         }
         guard serverTable.unmanagedDomainServers[machine.id] != nil else { return allowed }
         return allowed.filter { !$0.needsSoleDomain }

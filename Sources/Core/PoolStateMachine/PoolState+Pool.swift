@@ -45,6 +45,7 @@ extension PoolState {
         )
         DiskMover.doubtCopies(&self)
         SnapshotKeeper.doubtRollbacks(&self)
+        NewerDescriptions.doubtAll(&self)
         for server in left { serverTable.leaveOut(server.id) }
         for server in left { lose(server) }
         // The lost entries may have given out the next MAC addresses.

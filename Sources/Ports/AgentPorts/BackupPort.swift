@@ -87,6 +87,18 @@ package struct ListedBackup: Hashable, Sendable {
     package var lineage: [String] { [pool?.description ?? "", machine?.description ?? "", stored.subject.identifier.description] }
 }
 
+extension BackupLedger {
+    /// The differences from a target's list, with the marks that this ledger lacks. See `differences(from:adopts:)`.
+    package func differences(fromList listed: [StoredBackup], adopts: Bool) -> TargetReport {
+        var report: TargetReport = differences(from: listed.map(\.id), adopts: adopts)
+        let found: Set<BackupKey> = Set(report.found)
+        report.doubtful = listed.filter(\.isDoubtful).map { BackupKey(of: $0.id) }.filter { key in
+            records[key].map { !$0.isDoubtful } ?? found.contains(key)
+        }
+        return report
+    }
+}
+
 extension VirtualMachine {
     /// Whether a guest has its file systems mounted.
     fileprivate var hasMemory: Bool { if case .off = phase { false } else { true } }
@@ -102,6 +114,13 @@ extension PoolView {
         if let group = machine.group { return group == former.group ? machine : nil }
         let isSame = machine.owner == former.owner && backup.stored.subject.labels["groupName"] == nil
         return isSame || !isOwnedByUser(machine) ? machine : nil
+    }
+
+    /// Whether the backup may lack a write, or may not show one moment.
+    package func isDoubtful(_ backup: ListedBackup) -> Bool {
+        if backup.stored.isDoubtful || record(of: backup.stored.id, at: backup.target)?.isDoubtful == true { return true }
+        guard backup.pool == pool?.pool, let since = backup.machine.flatMap({ doubtedSince($0, at: backup.target) }) else { return false }
+        return backup.stored.time > since
     }
 
     /// The owners that the machine had at the backup. Those of another pool count by their names.

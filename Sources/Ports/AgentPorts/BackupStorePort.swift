@@ -32,6 +32,15 @@ package protocol BackupStorePort: Sendable {
     /// - Parameter subject: nil for all subjects.
     func list(_ target: BackupAccess, subject: UniqueIdentifier?) async throws(BackupError) -> [StoredBackup]
 
+    /// Records at the target that these backups may lack a write, or may not show one moment. Each later list says so, in any pool.
+    func markAsDoubtful(_ backups: [String], in target: BackupAccess) async throws(BackupError)
+
+    /// Reads the data of backups from the target, and throws if any of it is missing or wrong. No cache helps.
+    func verify(_ backups: [UnreadBackup], in target: BackupAccess) async throws(BackupError)
+
+    /// Makes `key` the password of the target, and ends the former one. It can be repeated with the same arguments. *Exclusive.*
+    func changeKey(of target: BackupAccess, to key: String) async throws(BackupError)
+
     /// Reads a small file of `BackupContent.files`. Its bytes come from outside: check them like any other input.
     func file(_ name: String, of backup: String, in target: BackupAccess) async throws(BackupError) -> [UInt8]
 
@@ -84,6 +93,18 @@ package protocol BackupStorePort: Sendable {
     ///
     /// - Returns: nil if the target is no bucket with a default retention.
     func extendLocks(_ target: BackupAccess) async throws(BackupError) -> ObjectLock?
+}
+
+/// A backup that nobody has read yet.
+package struct UnreadBackup: Hashable, Sendable {
+    package let id: String
+    /// A verified backup of the same subject. The files that are the same there need no reading.
+    package var base: String?
+
+    package init(id: String, base: String?) {
+        self.id = id
+        self.base = base
+    }
 }
 
 /// The faults that a check has found.
@@ -162,7 +183,7 @@ package struct BackupContent: Sendable {
     package var files: [String: [UInt8]]
     /// The disks of a machine, or the ISO files and templates of a pool. At most 1,000.
     package var disks: [BackupImage]
-    /// Whether all pieces are read, because the target may lack some of the former backup.
+    /// Whether all pieces are read, for an operator, or because the target may lack some of the former backup. That audits them all.
     package var readsAll = false
 
     package init(subject: BackupSubject, time: PoolTime, files: [String: [UInt8]], disks: [BackupImage]) {
@@ -187,6 +208,8 @@ package struct BackupImage: Sendable {
     package var stamps: [Int64]
     /// The only pieces that may differ from this disk in a former backup. If that is the newest backup, the others keep its stamps.
     package var changes: (since: String, pieces: PieceRuns)?
+    /// The `Volume.lineage` of a disk of the pool.
+    package var lineage: UniqueIdentifier?
     /// If it is set, the backup reads this image instead of `path`. No backup is stored unless its `confirm` succeeds.
     package private(set) var captured: (any CapturedImage)?
 
@@ -217,6 +240,8 @@ package struct StoredBackup: Hashable, Sendable {
         package var bytes: Int64
         /// The bytes of the pieces that are no holes, from 0 to `bytes`. A restore writes at most so much.
         package var dataBytes: Int64
+        /// The `Volume.lineage`. Nil for a disk that was no volume, and in the backups of release 0.1.0.
+        package var lineage: UniqueIdentifier?
 
         package init(name: String, bytes: Int64, dataBytes: Int64 = 0) {
             self.name = name
@@ -232,6 +257,8 @@ package struct StoredBackup: Hashable, Sendable {
     /// Counts the subject's backups at this target, from 1. It gives their order, also if a clock was wrong.
     package var sequence: Int64
     package var disks: [Disk]
+    /// Whether the target has a mark which says that the backup may lack a write, or may not show one moment.
+    package var isDoubtful: Bool = false
 
     package init(id: String, subject: BackupSubject, time: PoolTime, sequence: Int64, disks: [Disk]) {
         self.id = id
@@ -252,6 +279,10 @@ package struct BackupReceipt: Hashable, Sendable {
     /// Whether the audit has found a piece that changed without a new stamp. This backup has then read all pieces, so it is good. Earlier
     /// backups may be wrong. The caller alerts, and discards its stamps.
     package var hadWrongStamps: Bool
+    /// The earlier backups that may lack such a change. The target has their marks.
+    package var doubted: [String] = []
+    /// The time of the last backup that certainly lacked none. Nil unless there were wrong stamps.
+    package var doubtedSince: PoolTime?
 
     package init(backup: StoredBackup, readBytes: Int64, addedBytes: Int64, hadWrongStamps: Bool) {
         self.backup = backup

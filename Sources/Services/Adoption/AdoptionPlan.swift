@@ -96,7 +96,14 @@ package struct AdoptionPlan: Sendable {
     /// Adds everything that a pool or Oracle VM has made.
     package mutating func add(_ content: Content, _ mappings: [NetworkMappingRequest], _ state: PoolView) throws(APIRefusal) {
         let survey = content.survey
-        for file in survey.files where file.label != nil { leaveOutIfBlocked(file, state) }
+        for file in survey.files {
+            if let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)), volume.isUnadopted, volume.state.job == nil
+            {
+                add(volume.kind == .iso ? .iso : .disk, file.file, volume.name.text, .file(of: volume.id))
+            } else if file.label != nil {
+                leaveOutIfBlocked(file, state)
+            }
+        }
         var ofSnapshots: Set<String> = []
         for file in survey.files {
             let values = Description(text: content.descriptions[Description.name(of: .volume, file: file.file)] ?? "").values
@@ -144,16 +151,28 @@ package struct AdoptionPlan: Sendable {
     /// Leaves out a file if somebody has tried to make a volume with its path.
     @discardableResult
     private mutating func leaveOutIfBlocked(_ file: StoredFile, _ state: PoolView) -> Bool {
-        guard let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)), !volume.wasReady, volume.state.job == nil
+        guard let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)), !volume.wasReady, volume.state.job == nil,
+            !volume.isUnadopted
         else { return false }
-        let machine = volume.madeWith.flatMap { state.machine($0) }
-        let command =
-            machine.map { "vm delete \($0.name) --disks" } ?? state.template(having: volume).map { "template delete \($0.name)" }
-            ?? "disk delete \(volume.name)"
+        let remedy: String = Self.commands(releasing: volume, state).map { "`ovm \($0)`" }.joined(separator: " and ")
         leaveOut(
             file.file,
-            "The failed \(volume.nounAndName) has the path of \(file.file). Run `ovm \(command)`, which keeps the file. Then adopt again.")
+            "The failed \(volume.nounAndName) has the path of \(file.file). Run \(remedy), which keeps the file. Then adopt again.")
         return true
+    }
+
+    /// The commands that take a failed volume out of the pool. They delete no other data, unless a backup has it too.
+    private static func commands(releasing volume: Volume, _ state: PoolView) -> [String] {
+        func hasNothingToLose(_ volume: Volume) -> Bool { !volume.wasReady || volume.provenance == .backup && volume.formerUse == nil }
+        if let template = state.template(having: volume) {
+            let others: [Volume] = template.volumes.compactMap { state.volume($0) }.filter { !hasNothingToLose($0) }
+            return others.map { "disk clone \($0.name) NAME" } + ["template delete \(template.name)"]
+        }
+        guard let machine = volume.madeWith.flatMap({ state.machine($0) }) else { return ["disk delete \(volume.name)"] }
+        if machine.epoch == .none, state.volumes(of: machine).filter({ $0.madeWith == machine.id }).allSatisfy(hasNothingToLose) {
+            return ["vm delete \(machine.name) --disks"]
+        }
+        return ["vm disk detach \(machine.name) \(volume.name)", "disk delete \(volume.name)"]
     }
 
     private static func explanation(of fault: UnusableFile.Fault) -> String {
@@ -226,6 +245,7 @@ package struct AdoptionPlan: Sendable {
         volumePaths.formUnion(ReturnReview.paths(of: command.newVolumes, state))
         if case .createMachine(let machine) = command, machine.volumes.isEmpty { return }
         if case .restore = command, command.newVolumes.isEmpty { return }
+        if case .machine = command { return }
         steps[step].document.task = task.number
     }
 

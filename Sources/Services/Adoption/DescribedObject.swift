@@ -13,6 +13,8 @@ package struct DescribedObject: Sendable {
         case volume(VolumeDefinition)
         case machine(UniqueIdentifier)
         case template
+        /// A machine that a recovered pool has with an older vm.cfg.
+        case newer(VirtualMachineID)
     }
 
     package let word: AdoptedKindWord
@@ -69,6 +71,14 @@ package struct DescribedObject: Sendable {
             let description = Description(text: text)
             let (content, word, name): (Content, AdoptedKindWord, String)
             if let uuid = description.values[.uuid].flatMap({ UniqueIdentifier($0) }) {
+                if let machine = state.machine(withUUID: uuid), repository.outdatedMachines.contains(machine.id),
+                    !key.hasPrefix(Description.replaced)
+                {
+                    parents.append(
+                        DescribedObject(
+                            word: .machine, source: key, name: machine.name.text, content: .newer(machine.id), description: description,
+                            place: repository.place, repositories: repositories, group: nil, volumes: []))
+                }
                 guard present.machines[uuid.description] == nil else { continue }
                 name = OracleRepository.Present.take(description.values[.name] ?? "", from: &present.machineNames)
                 content = .machine(uuid)
@@ -116,6 +126,12 @@ package struct DescribedObject: Sendable {
                 configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
                 volumes: volumes.filter { paths.contains(place.path(of: $0.file)) })
             return command(for: definition, state, notes: &notes)
+        case .newer(let id):
+            guard let machine = state.machine(id) else { throw APIRefusal(PoolRefusal(.changedMeanwhile, .machineIsGone)) }
+            var wanted: ChangeMachineRequest = ChangeMachineRequest()
+            wanted.configuration = try configuration()
+            notes = ["\(name) gets the newer vm.cfg from the repository. Disks that it no longer has stay in the pool."]
+            return .changeMachine(id, MachineChange(configuration: try ConfigurationEdit.change(wanted, of: machine, review).change))
         case .template:
             let text = try configuration()
             let read = try MachineReading(text, named: name)

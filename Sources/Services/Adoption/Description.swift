@@ -18,6 +18,8 @@ struct Description: Hashable, Sendable {
         case approved
         /// Of a machine or a template: the text of its `MachineSpec`.
         case spec
+        /// The log index of the state that was described. Release 0.1.0 has not written it.
+        case index
     }
 
     private static let mark = "# ovm "
@@ -45,6 +47,13 @@ struct Description: Hashable, Sendable {
             values[key].map { "\(Self.mark)\(key.rawValue): \($0.split(whereSeparator: \.isNewline).joined(separator: " "))\n" }
         }
         return lines.joined() + "\n" + configuration
+    }
+
+    /// The text for a repository. The index comes first, so that a comparison can leave it out without parsing the text.
+    static func dated(_ text: String, at index: LogIndex) -> String { "\(mark)\(Key.index.rawValue): \(index.number)\n\(text)" }
+
+    static func undated(_ text: String) -> String {
+        text.hasPrefix("\(mark)\(Key.index.rawValue): ") ? String(text.drop { $0 != "\n" }.dropFirst()) : text
     }
 
     /// The beginning of the name under which the description of another pool's machine is kept when it is replaced. Anybody could have made a

@@ -13,7 +13,7 @@ package struct DescriptionKeeper: Sendable {
     private struct Shelf {
         /// The descriptions that the pool had at the last write.
         var kept: Set<String> = []
-        /// The content of the repository, and the time at which it was read. Nil if it is unknown.
+        /// The content of the repository without the indexes, and the time at which it was read. Nil if it is unknown.
         var stored: (texts: [String: String], read: ContinuousClock.Instant)?
         var retry: ContinuousClock.Instant?
     }
@@ -59,7 +59,9 @@ package struct DescriptionKeeper: Sendable {
             shelves = shelves.filter { state.repository($0.key) != nil }
             for id in shelves.keys where wanted[id] == nil { shelves[id]?.stored = nil }
             for repository in own {
-                await write(wanted[repository.id] ?? [:], to: repository, of: state.pool?.pool, &shelves[repository.id, default: Shelf()])
+                if repository.recoveredAt != nil || !repository.outdatedMachines.isEmpty { await compare(repository, with: state, &writer) }
+                guard repository.recoveredAt == nil else { continue }
+                await write(wanted[repository.id] ?? [:], to: repository, from: state, &shelves[repository.id, default: Shelf()])
             }
         }
     }
@@ -68,6 +70,25 @@ package struct DescriptionKeeper: Sendable {
         state.repositories.filter { repository in
             repository.job == nil && state.servers(seeing: repository).first { $0.isSessionOpen && $0.isReachable }?.id == server
         }
+    }
+
+    /// Tells a recovered pool which machines have another vm.cfg from the lost end of its log (hazard B21). The next round repeats a
+    /// comparison that has failed.
+    private func compare(_ repository: Repository, with state: PoolView, _ writer: inout DescriptionWriter) async {
+        let stored: [String: String]
+        do { stored = try await volumes.descriptions(in: repository.place) } catch { return }
+        let known: Set<VirtualMachineID> = Set(repository.outdatedMachines)
+        let newer: [VirtualMachineID] = state.machinesInOrder.filter { machine in
+            guard let description = stored[Description.name(ofMachine: machine.uuid)].map({ Description(text: $0) }),
+                description.values[.pool] == state.pool?.pool.description
+            else { return false }
+            let index: UInt64 = description.values[.index].flatMap { UInt64($0) } ?? 0
+            let isLater: Bool = known.contains(machine.id) || repository.recoveredAt.map { index >= $0.number } == true
+            return isLater && !writer.isPresent(description, of: machine, in: state)
+        }.map(\.id)
+        guard repository.recoveredAt != nil || Set(newer) != known else { return }
+        let command: PoolCommand = .repository(.numbered(repository.id), .compared(newer: newer))
+        _ = await pool.write(command, principal: .server(server), reason: "", idempotency: nil, expected: nil)
     }
 
     /// Sets aside the pool's own descriptions of machines that it does not have. It may have deleted them while no server wrote. If its
@@ -82,11 +103,11 @@ package struct DescriptionKeeper: Sendable {
         return changes
     }
 
-    private func write(_ wanted: [String: String], to repository: Repository, of owner: PoolID?, _ shelf: inout Shelf) async {
+    private func write(_ wanted: [String: String], to repository: Repository, from state: PoolView, _ shelf: inout Shelf) async {
         guard shelf.retry ?? .now <= .now else { return }
         do throws(VolumeError) {
             if shelf.stored.map({ $0.read + Self.review < .now }) ?? true {
-                shelf.stored = (try await volumes.descriptions(in: repository.place), .now)
+                shelf.stored = (try await volumes.descriptions(in: repository.place).mapValues(Description.undated), .now)
             }
             var changes: [String: String?] = wanted.filter { shelf.stored?.texts[$0.key] != $0.value }
             for name in shelf.kept where wanted[name] == nil { changes.updateValue(nil, forKey: name) }
@@ -96,13 +117,18 @@ package struct DescriptionKeeper: Sendable {
                 else { continue }
                 changes[Description.replaced + name] = former
             }
-            let retirements = Self.retirements(in: shelf.stored?.texts ?? [:], of: owner, except: shelf.kept.union(wanted.keys))
+            // These are the only record of the lost changes.
+            let held: Set<String> = Set(state.outdatedMachines.map { Description.name(ofMachine: $0.uuid) })
+            changes = changes.filter { !held.contains($0.key) }
+            let retirements = Self.retirements(
+                in: shelf.stored?.texts ?? [:], of: state.pool?.pool, except: shelf.kept.union(wanted.keys).union(held))
             // The copy comes first, so that an interruption loses no text.
             let copies = retirements.filter { $0.value != nil }
             if !copies.isEmpty { try await volumes.store(copies, in: repository.place) }
             changes.merge(retirements) { first, _ in first }
             shelf.kept.formUnion(wanted.keys)
-            if !changes.isEmpty { try await volumes.store(changes, in: repository.place) }
+            let dated: [String: String?] = changes.mapValues { $0.map { Description.dated($0, at: state.appliedIndex) } }
+            if !dated.isEmpty { try await volumes.store(dated, in: repository.place) }
             for (name, text) in changes { shelf.stored?.texts[name] = text }
             (shelf.kept, shelf.retry) = (Set(wanted.keys), nil)
         } catch {

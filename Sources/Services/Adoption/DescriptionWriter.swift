@@ -32,7 +32,7 @@ struct DescriptionWriter {
         for machine in state.machines {
             let (name, own) = (Description.name(ofMachine: machine.uuid), state.volumes(of: machine))
             for volume in own where volume.madeWith == machine.id { parents[volume.id] = name }
-            let text = configuration(of: machine, without: own.filter { !$0.wasReady }.map { state.path(of: $0) })
+            let text = configuration(of: machine, in: state)
             let values: [Description.Key: String?] = [
                 .name: machine.name.text, .uuid: machine.uuid.description, .places: line(of: machine.requirements),
                 .spec: MachineSpec(machine, naming: state.nameOfServer).forDescription.text,
@@ -62,7 +62,24 @@ struct DescriptionWriter {
         return texts
     }
 
-    /// - Parameter paths: the disks that were never complete. A file at such a path is somebody else's, and no adoption may attach it.
+    /// Whether a description has the vm.cfg that the machine has in the pool.
+    mutating func isPresent(_ description: Description, of machine: VirtualMachine, in state: PoolView) -> Bool {
+        let present: String = Description(text: Description([.name: ""], configuration: configuration(of: machine, in: state)).text)
+            .configuration
+        do {
+            let texts: [String] = try [present, description.configuration].map {
+                try DomainConfigurationText.parse($0, file: "vm.cfg").settings.canonicalText()
+            }
+            return texts[0] == texts[1]
+        } catch { return present == description.configuration }
+    }
+
+    private mutating func configuration(of machine: VirtualMachine, in state: PoolView) -> String {
+        configuration(
+            of: machine, without: state.volumes(of: machine).filter { !$0.wasReady && !$0.isUnadopted }.map { state.path(of: $0) })
+    }
+
+    /// - Parameter paths: the disks that the pool could not make. A file at such a path is somebody else's, and no adoption may attach it.
     private mutating func configuration(of machine: VirtualMachine, without paths: [String]) -> String {
         if let known = configurations[machine.id], known.changedAt == machine.changedAt, known.without == paths { return known.text }
         var text = ""

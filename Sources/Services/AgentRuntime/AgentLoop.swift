@@ -158,6 +158,7 @@ package actor AgentLoop {
         shared.withdraw()
         let effects = body(&core, now)
         shared.offer(core.copyForStaleReads(at: now))
+        ports.poolClock?.follow(core.agreedTime)
         perform(effects)
         reschedule()
     }
@@ -387,7 +388,8 @@ package actor AgentLoop {
             do {
                 let places = await repositories
                 var facts = try await ports.hypervisor.facts(seeing: places, through: ports.volumes)
-                let failed = ports.checks?.failedChecks(with: places) ?? .none
+                var failed = ports.checks?.failedChecks(with: places) ?? .none
+                if ports.poolClock?.isOwnClockWrong == true { failed = failed.adding(FailedChecks.wrongClock) }
                 facts.failedChecks = failed.adding(silent: ports.volumes?.silent(among: places) ?? [])
                 submit(.factsRead(facts))
             } catch {

@@ -14,6 +14,8 @@ package struct AgentPortSet: Sendable {
     package let volumes: (any VolumePort)?
     /// Nil if this server runs no checks.
     package let checks: (any ServerCheckPort)?
+    /// It gets the time on which the voters agree.
+    package var poolClock: PoolClock?
     /// Nil if this server cannot reboot itself.
     package var power: (any PowerPort)?
     /// Nil if this server cannot work on backup targets.

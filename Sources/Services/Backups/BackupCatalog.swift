@@ -70,7 +70,7 @@ actor BackupCatalog {
         if let failure = entry.failure {
             report.isSuspect = !target.isSuspect && BackupTarget.isSuspect(after: failure)
         } else {
-            report = target.ledger.differences(from: entry.backups.map(\.stored.id), adopts: false)
+            report = target.ledger.differences(fromList: entry.backups.map(\.stored), adopts: false)
         }
         return report == TargetReport() ? nil : report
     }

@@ -13,6 +13,7 @@ package actor BackupService: BackupPort {
 
     private let server: ServerID
     private let captures: any CapturePort
+    private let volumes: any VolumePort
     private let writes: any WriteRecordPort
     private let clock: any ClockPort
     private let log: Logger
@@ -24,12 +25,13 @@ package actor BackupService: BackupPort {
     private var unknownZones: Set<String> = []
 
     package init(
-        on server: ServerID, store: any BackupStorePort, captures: any CapturePort, writes: any WriteRecordPort, clock: any ClockPort,
-        log: Logger
+        on server: ServerID, store: any BackupStorePort, captures: any CapturePort, volumes: any VolumePort,
+        writes: any WriteRecordPort, clock: any ClockPort, log: Logger
     ) {
         self.server = server
         self.store = store
         self.captures = captures
+        self.volumes = volumes
         self.writes = writes
         self.clock = clock
         self.log = log
@@ -107,13 +109,15 @@ package actor BackupService: BackupPort {
         guard let state = await read()?.state else { return .cancelled }
         let keeper = TargetKeeper(operation: operation, store: store) { await self.commit($0, about: operation.target.name) }
         return await BackupWorker(
-            operation: operation, state: state, store: store, captures: captures, clock: clock, threads: threads, progress: progress,
-            keeper: keeper, writes: writes, newestState: { await self.read()?.state }, newestJob: { await self.newestJob(operation.job) }
+            operation: operation, state: state, server: server, store: store, captures: captures, volumes: volumes, clock: clock,
+            threads: threads, progress: progress, keeper: keeper, writes: writes, newestState: { await self.read()?.state },
+            newestJob: { await self.newestJob(operation.job) }
         ).perform()
     }
 
     package func commit(_ report: TargetReport, about target: BackupName) async -> BackupTarget? {
-        let command = PoolCommand.backup(.report(report, target: target))
+        let isKnown: Bool = await read()?.state.provesBackups == true
+        let command = PoolCommand.backup(.report(isKnown ? report : report.inFormat1, target: target))
         let written = await pool?.write(command, principal: .server(server), reason: "", idempotency: nil, expected: nil)
         guard case .outcome(.done, _)? = written?.answer,
             case .value(let state, _)? = await pool?.read(.linearizable, { state, _ in state })

@@ -15,8 +15,10 @@ struct BackupWorker: Sendable {
 
     let operation: BackupOperation
     let state: PoolState
+    let server: ServerID
     let store: any BackupStorePort
     let captures: any CapturePort
+    let volumes: any VolumePort
     let clock: any ClockPort
     let threads: CallThreads
     let progress: @Sendable (Int) -> Void
@@ -32,6 +34,7 @@ struct BackupWorker: Sendable {
         var findings = StorageFindings()
         do {
             findings.backup = try await keeper.asOwner { try await carryOut(among: $0, at: $1) }
+            if !state.provesBackups { findings.backup = findings.backup?.inFormat1 }
             return .done(findings)
         } catch let error as BackupError where error.kind != .cancelled {
             return Task.isCancelled ? .cancelled : .failed(cause: error.message)
@@ -48,17 +51,19 @@ struct BackupWorker: Sendable {
 
     private func carryOut(among listed: [StoredBackup], at target: BackupTarget) async throws -> BackupFindings {
         switch operation.work {
-        case .backUp(_, _, let freezes):
+        case .backUp(_, _, let freezes, _):
             guard let machine = operation.machine else { throw Failure(cause: .machineIsGone) }
             return try await backUp(machine, freezes: freezes, among: listed)
         case .savePool: return try await savePool(among: listed)
         case .saveDisk(let id): return try await saveDisk(id, among: listed)
+        case .verify:
+            try await keeper.verify(operation.with(target).unread(among: listed), progress: progress)
+            return BackupFindings()
         case .expire:
             if !target.mayExpire, let harm = target.harm { throw Failure(cause: harm) }
             // A damaged backup must not take the place of a sound one.
             let sound = listed.filter { target.ledger[$0.id]?.isDamaged != true || target.rejected.contains($0.id) }
-            let images = Set(state.volumes.values.map { SavedPool.image(of: $0) })
-            let expired = try operation.expired(among: sound, at: clock.now().wall, keeping: images)
+            let expired = try operation.with(target).expired(among: sound, at: clock.now().wall, keeping: heldData)
             if !expired.isEmpty { try await keeper.checkStructure(of: target) }
             return try await forget(expired)
         case .forget(let backups): return try await forget(backups)
@@ -66,17 +71,58 @@ struct BackupWorker: Sendable {
         }
     }
 
+    private var heldData: HeldData {
+        let disks: [Volume] = state.volumes.values.filter { $0.kind == .disk }
+        var held: HeldData = HeldData(images: Set(state.volumes.values.map { SavedPool.image(of: $0) }))
+        held.disks = Set(disks.map(\.lineage))
+        held.formerUsers = Set(disks.compactMap(\.formerUse?.machine))
+        return held
+    }
+
     // MARK: Backups
 
     private func backUp(_ machine: VirtualMachine, freezes: Bool, among listed: [StoredBackup]) async throws -> BackupFindings {
-        let (disks, files) = (try disks(of: machine), try SavedMachine(machine, PoolView(state, seenBy: .everything)).files())
         if let excess = operation.excess(among: listed, exists: { state.machines[$0] != nil }) { throw Failure(cause: excess) }
+        let settings: DomainSettings
+        do { settings = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings } catch {
+            throw Failure(cause: .foreign(error.message))
+        }
+        let disks: [(device: String, disk: CaptureRequest.Disk)] = try disks(of: machine, with: settings)
+        if let since = state.backups.result(of: machine.id, at: operation.target.name)?.doubtedSince {
+            try await keeper.markAsDoubtful(listed.filter { $0.subject.identifier == machine.uuid && $0.time > since })
+        }
+        let paths: [String] = disks.compactMap { if case .path(let path) = $0.disk { path } else { nil } }
+        let writers: ForeignWriters = try await ForeignWriters(to: paths, of: machine, on: server, volumes, newestState)
+        // An agent of data format 1 would refuse to restore a backup with further images.
+        let boot: CapturedBootFiles =
+            state.provesBackups ? await CapturedBootFiles(of: settings, allowing: allowedDiskPaths, captures) : CapturedBootFiles()
+        let result: Result<BackupFindings, any Error>
+        do {
+            result = .success(
+                try await writers.excluded { [images = boot.images] in
+                    try await backUp(disks, and: images, of: machine, freezes: freezes, beside: writers, among: listed)
+                })
+        } catch { result = .failure(error) }
+        await boot.end()
+        var findings: BackupFindings = try result.get()
+        findings.lacksBootFiles = !boot.isComplete
+        return findings
+    }
+
+    private var allowedDiskPaths: [String] {
+        state.settings.allowedDiskPaths + state.repositories.values.map(\.place).filter(\.kind.hasFiles).map(\.location).sorted()
+    }
+
+    private func backUp(
+        _ disks: [(device: String, disk: CaptureRequest.Disk)], and bootFiles: [BackupImage], of machine: VirtualMachine, freezes: Bool,
+        beside writers: ForeignWriters, among listed: [StoredBackup]
+    ) async throws -> BackupFindings {
+        let files = try SavedMachine(machine, PoolView(state, seenBy: .everything)).files()
         let newest = listed.last { $0.subject.identifier == machine.uuid }?.id
         let isRunning = machine.placement != nil
         var request = CaptureRequest(
             disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true)
-        let folders = state.repositories.values.map(\.place).filter { $0.kind.hasFiles }.map(\.location)
-        request.allowedDiskPaths = state.settings.allowedDiskPaths + folders.sorted()
+        request.allowedDiskPaths = allowedDiskPaths
         let recorded = try await RecordedChanges(of: machine, disks, at: operation.target.name, writes, newestState)
         request.recorded = disks.filter { recorded.places[$0.device] != nil }.map(\.disk)
         let capture = try await captures.capture(request)
@@ -84,20 +130,22 @@ struct BackupWorker: Sendable {
             kind: .machine, identifier: machine.uuid, name: machine.name.text,
             labels: ListedBackup.labels(for: operation, isFrozen: capture.isFrozen))
         var images: [BackupImage] = []
-        var ways: [BackupReading] = newest == nil || needsHealing(machine.uuid, listed) ? [.noBase] : []
+        var ways: [BackupReading] = newest == nil || readsAll(machine.uuid, listed) ? [.noBase] : []
         for (disk, captured) in zip(disks, capture.images) {
-            var image = BackupImage(name: disk.device, captured: isRunning ? captured : attested(captured, of: disk.disk))
+            var image = BackupImage(name: disk.device, captured: isRunning ? captured : attested(captured, of: disk.disk, beside: writers))
+            if case .volume(let place) = disk.disk { image.lineage = state.volumes.at(place.path)?.lineage }
             let way = await recorded.add(to: &image, after: newest)
             ways.append(way ?? BackupReading(captured.tracking))
             images.append(image)
         }
-        let content = BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images)
+        let content = BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images + bootFiles)
         let receipt = try await send(content, of: capture, after: listed)
         var findings = BackupFindings(receipt)
         let reasons: [BackupReading] = [.otherUse, .recordLost, .unsupported, .noBase]
         findings.reading = receipt.hadWrongStamps ? .trackingWrong : reasons.first { ways.contains($0) } ?? .changes
         findings.origins = recorded.origins
         findings.isFrozen = capture.isFrozen
+        findings.hasFailedFreeze = request.freezing != nil && !disks.isEmpty && !capture.isFrozen
         await capture.end(receipt.hadWrongStamps ? .discardBase : .keepAsBase)
         return findings
     }
@@ -130,19 +178,24 @@ struct BackupWorker: Sendable {
         do {
             for volume in SavedPool.volumes(in: PoolView(state, seenBy: .everything)) where images.count < SavedPool.mostFiles {
                 guard let place = state.repositories[volume.repository]?.place, server?.sees(place.identity) == true else { continue }
-                let disk = CaptureRequest.Disk.volume(VolumePlace(volume, in: place))
+                let file: VolumePlace = VolumePlace(volume, in: place)
+                // Somebody can write into a template, or replace an ISO file. A file shows that by its seal, and other storage by its base.
+                let seal: WritePosition? = place.kind.hasFiles ? await writes.position(of: file, in: nil) : nil
                 // A file that somebody has removed must not keep the accounts from being saved. The job fails afterwards.
                 let capture: any Capture
-                do { capture = try await captures.capture(CaptureRequest(disks: [disk], isRunning: false)) } catch {
+                do {
+                    capture = try await captures.capture(
+                        CaptureRequest(disks: [.volume(file)], isRunning: false, tracksChanges: seal == nil))
+                } catch {
                     unreadable = unreadable ?? error
                     continue
                 }
                 open.append(capture)
                 for captured in capture.images {
                     var image = BackupImage(name: SavedPool.image(of: volume), captured: captured)
-                    // The content changes only with the volume, so later backups need not read it again.
-                    let stamp = 1 + Int64((volume.label.identity.high &+ volume.changedAt.number) % (1 << 40))
-                    image.stamps = image.stamps.map { $0 == 0 ? 0 : stamp }
+                    if case .resting(let number)? = seal, await writes.position(of: file, in: nil) == seal {
+                        image.stamp(by: [volume.label.identity.high, number])
+                    }
                     images.append(image)
                 }
             }
@@ -154,18 +207,16 @@ struct BackupWorker: Sendable {
             result = .success(
                 try await send(BackupContent(subject: subject, time: clock.now().wall, files: files, disks: images), after: listed))
         } catch { result = .failure(error) }
-        for capture in open { await capture.end(.release) }
+        var ending: CaptureEnding = .release
+        if case .success(let receipt) = result { ending = receipt.hadWrongStamps ? .discardBase : .keepAsBase }
+        for capture in open { await capture.end(ending) }
         let receipt = try result.get()
         if let unreadable { throw unreadable }
         return BackupFindings(receipt)
     }
 
     /// The disks of a machine, without its CD drives and those that its tags leave out. A backup has all of them, or fails.
-    private func disks(of machine: VirtualMachine) throws -> [(device: String, disk: CaptureRequest.Disk)] {
-        let settings: DomainSettings
-        do { settings = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings } catch {
-            throw Failure(cause: .foreign(error.message))
-        }
+    private func disks(of machine: VirtualMachine, with settings: DomainSettings) throws -> [(device: String, disk: CaptureRequest.Disk)] {
         let skipped = SkippedDisks(of: machine, in: PoolView(state, seenBy: .everything)).devices
         let saved = settings.disks.filter { !$0.isCDROM && !skipped.contains($0.virtualDevice) }
         guard skipped.isEmpty || !saved.isEmpty else { throw Failure(cause: .backupSkipsAllDisks(vm: machine.name)) }
@@ -184,10 +235,15 @@ struct BackupWorker: Sendable {
     }
 
     /// The file of a volume shows each write by its time, and nobody writes to a snapshot.
-    private func attested(_ image: any CapturedImage, of disk: CaptureRequest.Disk) -> any CapturedImage {
+    private func attested(_ image: any CapturedImage, of disk: CaptureRequest.Disk, beside writers: ForeignWriters? = nil)
+        -> any CapturedImage
+    {
         if case .volume(let place) = disk, place.repository.kind.hasFiles { return image }
         guard image.dependsOnPlacement else { return image }
-        return AttestedImage(image: image, attempt: operation.attempt, newestJob: newestJob)
+        return AttestedImage(image: image, attempt: operation.attempt) { [newestJob] in
+            let job: BackupJob? = await newestJob()
+            return await writers?.present() == nil ? job : nil
+        }
     }
 
     /// The reason why the images may not have shown one moment.
@@ -206,7 +262,9 @@ struct BackupWorker: Sendable {
         }
     }
 
-    private func needsHealing(_ subject: UniqueIdentifier, _ listed: [StoredBackup]) -> Bool {
+    /// Whether an operator wants that, or the target may lack data of the former backup.
+    private func readsAll(_ subject: UniqueIdentifier, _ listed: [StoredBackup]) -> Bool {
+        if case .backUp(_, _, _, readsAll: true) = operation.work { return true }
         // A check does not find each fault of a manifest. Such a parent must not fail the next backup too.
         let last = state.backups.result(of: operation.work.machine, at: operation.target.name)
         if last?.failure.code == Message.backupTargetDamaged.code { return true }
@@ -227,8 +285,12 @@ struct BackupWorker: Sendable {
 
     private func send(_ given: BackupContent, after listed: [StoredBackup]) async throws(BackupError) -> BackupReceipt {
         var content = given
-        content.readsAll = content.subject.kind == .disk || needsHealing(content.subject.identifier, listed)
-        return try await keeper.unlocking { () throws(BackupError) in try await store.backUp(content, to: access, progress: progress) }
+        content.readsAll = content.subject.kind == .disk || readsAll(content.subject.identifier, listed)
+        let receipt: BackupReceipt = try await keeper.unlocking { () throws(BackupError) in
+            try await store.backUp(content, to: access, progress: progress)
+        }
+        await keeper.noteDoubts(about: receipt.doubted)
+        return receipt
     }
 
     // MARK: Work on the whole target
@@ -248,6 +310,7 @@ extension BackupFindings {
         backup = receipt.backup.id
         read = rounded(receipt.readBytes)
         added = rounded(receipt.addedBytes)
+        doubtedSince = receipt.doubtedSince
     }
 }
 

@@ -15,17 +15,22 @@ package struct SavedMachine: Codable, Hashable, Sendable {
         package var volume: String
         package var repository: String?
         package var isISO: Bool
+        /// The `Volume.lineage`. Release 0.1.0 has not saved it.
+        package var lineage: String?
     }
 
     /// The vm.cfg, with the UUID and the MAC addresses.
     package var configuration: String
     package var disks: [Disk] = []
     package var spec: MachineSpec
+    /// The rules that name the machine. Release 0.1.0 has not saved them.
+    package var rules: [String]?
 
     package init(_ present: VirtualMachine, _ state: PoolView) {
         // A restored machine is off, so its next start has come.
         let machine = present.afterNextStart ?? present
         spec = MachineSpec(machine, naming: state.nameOfServer)
+        rules = state.rules(of: present).map(\.definition).filter { $0.machines.contains(present.name) }.map(\.name.text).sorted()
         let needs = machine.requirements
         var kept = KeptValues(
             uuid: machine.uuid.description, memoryMebibytes: needs.memory.count, maximumMemoryMebibytes: needs.maximumMemory.count,
@@ -37,7 +42,7 @@ package struct SavedMachine: Codable, Hashable, Sendable {
                 guard let volume = disk.hostPath.flatMap(state.volume(atPathOnServers:)) else { return nil }
                 return Disk(
                     device: disk.virtualDevice, volume: volume.name.text, repository: state.repository(volume.repository)?.name.text,
-                    isISO: volume.kind == .iso)
+                    isISO: volume.kind == .iso, lineage: volume.lineage.description)
             }
         } catch {
             // A later release may refuse a text that an earlier one has accepted. An operator can still read it.

@@ -249,7 +249,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
         }
     }
 
-    /// The ISO files and the disks of templates, by number. None of them ever changes.
+    /// The ISO files and the disks of templates, by number.
     package static func volumes(in state: PoolView) -> [Volume] {
         state.volumes.filter { ($0.kind == .iso || $0.kind == .templateDisk) && $0.state.isComplete }.sorted {
             $0.id < $1.id

@@ -5,6 +5,8 @@ import PoolModel
 struct TargetKeeper: Sendable {
     /// A repair can uncover more damage: the index hides short packs, and these hide wrong bytes.
     private static let repairs = 5
+    /// The backups that one restic reads. Each restic loads the whole index.
+    private static let backupsOfReading: Int = 25
 
     let operation: BackupOperation
     let store: any BackupStorePort
@@ -21,16 +23,13 @@ struct TargetKeeper: Sendable {
         let listed = try await store.list(access, subject: nil)
         try await requireOwnership()
         let target = try await compare(listed, with: operation.target)
+        // A new pool knows only the target. The retention deletes these backups instead.
+        if operation.work != .expire { try await markAsDoubtful(listed.filter { target.rejected.contains($0.id) }) }
         return try await withThrowingTaskGroup(of: BackupFindings.self) { group in
             group.addTask { try await work(listed, target) }
             group.addTask { try await watchOwner() }
             defer { group.cancelAll() }
-            // The watch ends first after a cancellation. A backup that is complete by then must still be reported.
-            while let result = await group.nextResult() {
-                if case .failure(let error) = result, error is CancellationError { continue }
-                return try result.get()
-            }
-            throw BackupError(.cancelled)
+            return try await group.firstResult()
         }
     }
 
@@ -48,7 +47,7 @@ struct TargetKeeper: Sendable {
     }
 
     private func compare(_ listed: [StoredBackup], with target: BackupTarget) async throws -> BackupTarget {
-        let differences = target.ledger.differences(from: listed.map(\.id), adopts: operation.work.isExclusive)
+        let differences = target.ledger.differences(fromList: listed, adopts: operation.work.isExclusive)
         return differences == TargetReport() ? target : try await report { $0 = differences }
     }
 
@@ -60,6 +59,31 @@ struct TargetKeeper: Sendable {
         report.attempt = operation.attempt
         guard let target = await commit(report) else { throw BackupError(.cancelled) }
         return target
+    }
+
+    /// Marks the backups at the target, and then in the ledger.
+    func markAsDoubtful(_ backups: [StoredBackup]) async throws {
+        let new: [String] = backups.filter { !$0.isDoubtful }.map(\.id)
+        guard !new.isEmpty else { return }
+        try await unlocking { () throws(BackupError) in try await store.markAsDoubtful(new, in: access) }
+        await noteDoubts(about: new)
+    }
+
+    /// The next list would tell the ledger too.
+    func noteDoubts(about backups: [String]) async {
+        var report: TargetReport = TargetReport()
+        report.doubtful = backups.map { BackupKey(of: $0) }
+        if !backups.isEmpty { _ = await commit(report) }
+    }
+
+    /// Reads the backups from the target. Damage fails the job, and a full check follows.
+    func verify(_ backups: [UnreadBackup], progress: @Sendable (Int) -> Void) async throws {
+        for start in stride(from: 0, to: backups.count, by: Self.backupsOfReading) {
+            progress(start * 1_000 / backups.count)
+            let part: [UnreadBackup] = Array(backups[start...].prefix(Self.backupsOfReading))
+            try await store.verify(part, in: access)
+            try await report { $0.verified = part.map { BackupKey(of: $0.id) } }
+        }
     }
 
     /// The log has the decision before the deletion. So an interrupted deletion does not look like a loss.

@@ -35,6 +35,7 @@ package struct BackupChoice {
 
     package static func note(taking older: RestoreSource, for damaged: RestoreSource) -> String {
         let time = APITime(milliseconds: older.backup.time.milliseconds)
-        return "The backup \(damaged.shortName) is damaged. The restore uses the older backup \(older.shortName) from \(time)."
+        return
+            "The backup \(damaged.shortName) is damaged\(damaged.backup.isDoubtful ? " or doubtful" : ""). The restore uses the older backup \(older.shortName) from \(time)."
     }
 }

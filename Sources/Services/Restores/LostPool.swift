@@ -137,12 +137,40 @@ package enum LostObject: Sendable {
     /// An object that this pool has already.
     package struct Present {
         package var volumes: [Volume] = []
-        /// The commands that delete it with its volumes.
-        package var deletion: [PoolCommand] = []
+        /// The commands that delete it.
+        fileprivate var deletion: [PoolCommand] = []
+        /// The volumes that would go with it.
+        fileprivate var own: [Volume] = []
 
         package var task: TaskID? { volumes.lazy.compactMap(\.state.job).first }
-        /// Whether an earlier run could not read its disks.
+        /// Whether one of its disks was never complete.
         package var hasFailed: Bool { task == nil && volumes.contains { !$0.wasReady } }
+
+        /// The deletion of what a failed restore has left, with a sentence about it. Nil if anything else has made one of its volumes,
+        /// or if a guest may have written to one.
+        package var cleanup: (commands: [PoolCommand], note: String)? {
+            let concerned: [Volume] = own + volumes.filter { !$0.wasReady }
+            guard hasFailed, concerned.allSatisfy({ $0.provenance == .backup && $0.formerUse == nil }) else { return nil }
+            let names: String = own.map { "\"\($0.name)\"" }.joined(separator: ", ")
+            return (deletion, "An earlier restore of it has failed. This one deletes it first\(own.isEmpty ? "" : ", with \(names)").")
+        }
+
+        /// The reason why an object that has failed stays as it is.
+        package func refusal(_ state: PoolView) -> APIRefusal {
+            let failed: Volume? = volumes.first { !$0.wasReady }
+            let name: String = failed?.name.text ?? ""
+            guard let failed, failed.isUnadopted, let home = state.repository(failed.repository) else {
+                return APIRefusal(
+                    .conflict,
+                    cause: "Its volume \"\(name)\" is unusable. The restore deletes nothing, because it may have newer data too.",
+                    remedy: "Detach and delete that volume, or delete the whole object if you do not need it. Then restore the pool again.")
+            }
+            return APIRefusal(
+                .conflict, cause: "The adoption of its volume \"\(name)\" has failed. That file may be newer than the backup.",
+                remedy: RemedyDocument(
+                    text: "Adopt the repository again. Then restore the pool again.",
+                    commandLine: "Run `ovm storage adopt \(home.name)` again. Then restore the pool again."))
+        }
     }
 
     package func present(in state: PoolView) -> Present? {
@@ -161,17 +189,19 @@ package enum LostObject: Sendable {
         case .absent: return nil
         case .iso(let file, _):
             guard let iso = VolumeName(file.name).flatMap(state.volume(named:)), iso.kind == .iso else { return nil }
-            return Present(volumes: [iso], deletion: [.volume(.numbered(iso.id), .delete)])
+            return Present(volumes: [iso], deletion: [.volume(.numbered(iso.id), .delete)], own: [iso])
         case .template(let template, _):
             guard let found = TemplateName(template.name).flatMap(state.template(named:)) else { return nil }
-            return Present(volumes: found.volumes.compactMap { state.volume($0) }, deletion: [.template(.numbered(found.id), .delete)])
+            let disks: [Volume] = found.volumes.compactMap { state.volume($0) }
+            return Present(volumes: disks, deletion: [.template(.numbered(found.id), .delete)], own: disks)
         case .machine(let source):
             guard let machine = source.namesake(in: state) else { return nil }
             // Only a machine that has never run has nothing to lose.
             guard machine.epoch == .none else { return Present() }
             return Present(
                 volumes: state.volumes(of: machine).filter { $0.madeWith == machine.id || $0.kind == .disk },
-                deletion: [.lockMachine(machine.id, isOn: false), .deleteMachine(machine.id, withDisks: true)])
+                deletion: [.lockMachine(machine.id, isOn: false), .deleteMachine(machine.id, withDisks: true)],
+                own: state.volumes(of: machine).filter { $0.madeWith == machine.id })
         }
     }
 
@@ -341,7 +371,10 @@ package struct LostObjectReading {
     package mutating func command(_ rule: SavedPool.Rule, with members: [SavedPool.Machine]) throws(APIRefusal) -> PoolCommand? {
         let machines = isTrial ? rule.machines.compactMap(VirtualMachineName.init) : state.names(of: members)
         if machines.count < rule.machines.count { notes.append("The pool lacks \(rule.machines.count - machines.count) of its machines.") }
-        guard machines.count > 1 || machines.count == rule.machines.count || !rule.tags.isEmpty else { return nil }
+        guard machines.count > 1 || !rule.tags.isEmpty else {
+            notes.append("A rule without tags needs two machines.")
+            return nil
+        }
         return .createRule(
             RuleDefinition(
                 name: try valid(RuleName(rule.name), "name"), kind: try valid(RuleKind(rawValue: rule.kind), "kind"),
@@ -401,7 +434,13 @@ extension SavedPool.Machine {
 
 extension PoolView {
     /// The present names of those machines that have come back. Another machine may have taken a former name, so the UUID decides.
+    /// A user can choose a UUID, so the machine of a user must also have its former group or owner.
     fileprivate func names(of machines: [SavedPool.Machine]) -> [VirtualMachineName] {
-        machines.compactMap { UniqueIdentifier($0.uuid).flatMap(machine(withUUID:))?.name }
+        machines.compactMap { saved in
+            guard let machine = UniqueIdentifier(saved.uuid).flatMap(machine(withUUID:)) else { return nil }
+            let hasGroup: Bool = saved.group != nil && machine.group.flatMap { groups[$0]?.name.text } == saved.group
+            let hasOwner: Bool = machine.owner.flatMap { accounts[$0]?.name } == saved.owner
+            return hasGroup || hasOwner || !isOwnedByUser(machine) ? machine.name : nil
+        }
     }
 }

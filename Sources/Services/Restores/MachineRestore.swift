@@ -15,6 +15,10 @@ package struct MachineRestore {
     package private(set) var notes: [String] = []
     /// Whether this is a part of the dry run of a pool, whose ISO files do not exist yet.
     package var isTrial = false
+    /// The boot files that this server lacks. A new machine gets them from the backup.
+    package var lostBootFiles: Set<String> = []
+    /// The commands that make these files. They come before the machine's own command.
+    package private(set) var preparations: [PoolCommand] = []
     private let source: RestoreSource
     private let saved: SavedMachine
     private let original: DomainConfiguration
@@ -36,10 +40,16 @@ package struct MachineRestore {
         original = try MachineReading.parse(saved.configuration)
         volumes = try RestoredVolumes(from: source, repository: repository, beside: survivors, state)
         volumes.tagKeys = Set(saved.spec.tags.compactMap { TagSelector($0)?.key.text })
+        if source.isDoubtful(in: state) {
+            notes.append("The backup is doubtful: it may lack a write, or may not show one moment. Check the guest's data.")
+        }
         if source.allowsHoles {
             notes.append("Pieces that cannot be read become zeros. An event lists them for each disk: `ovm event ls`.")
         }
     }
+
+    /// The paths of the kernel and the ramdisk.
+    package var bootFiles: [String] { original.settings.ownBootFiles }
 
     // MARK: A new machine
 
@@ -76,6 +86,10 @@ package struct MachineRestore {
             notes.append("The pool lacks the machine's former group \(APIRefusal.shown(former)).")
         }
         try restoreDisks(&settings, for: name, group: group, volumeAccess(in: group), keepsNames: !isCopy, shares: mustBeOriginal)
+        try restoreBootFiles(&settings, for: name, group: group)
+        for rule in (saved.rules ?? []).prefix(16) where !mustBeOriginal && !isCopy {
+            notes.append("The machine is no longer in the rule \(APIRefusal.shown(rule)). `ovm rule set NAME --add \(name)` adds it.")
+        }
         for disk in settings.disks where disk.access.isShared && !mustBeOriginal {
             notes.append("The machine gets a disk of its own as \(disk.virtualDevice), and no longer shares it with other machines.")
         }
@@ -90,6 +104,27 @@ package struct MachineRestore {
             definition, saved.spec.allowed(for: caller), isCopy: isCopy, owner: owner?.id, by: caller.principal, state)
         notes += machine.notes
         return machine.command
+    }
+
+    /// A restore must not write to the server's own folders, so these files become volumes.
+    private mutating func restoreBootFiles(_ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?)
+        throws(APIRefusal)
+    {
+        let folders: [Repository] = state.repositories.filter { $0.place.kind.hasFiles && $0.job == nil }
+        let home: Repository? = folders.first { volumes.definitions.first?.repository == .numbered($0.id) } ?? folders.first
+        for file in BootFile.allCases {
+            guard let path = file.path(in: settings), lostBootFiles.contains(path), source.has(file.image) else { continue }
+            guard let home else {
+                notes.append("The boot file \(APIRefusal.shown(path)) comes back only if the pool has a repository in a folder.")
+                continue
+            }
+            var files: RestoredVolumes = try RestoredVolumes(from: source, repository: home.name.text, beside: volumes.survivors, state)
+            let stem: String = "\(name.text.prefix(70))-\(file.rawValue)"
+            let restored: String = try files.add(file.image, .iso, named: stem, after: stem, formerRepository: nil, group: group)
+            settings[keyPath: file.setting] = restored
+            preparations += files.definitions.map { .createVolume($0) }
+            notes.append("This server lacks the boot file \(APIRefusal.shown(path)). The machine gets it from the backup, as \(restored).")
+        }
     }
 
     private func freeName(like name: VirtualMachineName) -> VirtualMachineName {
@@ -120,8 +155,9 @@ package struct MachineRestore {
         _ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?, _ access: VolumeAccess, keepsNames: Bool,
         shares: Bool = false, present: [DiskConfiguration] = []
     ) throws(APIRefusal) {
-        for file in settings.ownBootFiles {
-            notes.append("The backup lacks the boot file \(APIRefusal.shown(file)). The machine starts only on a server that has it.")
+        for file in BootFile.allCases where !source.has(file.image) {
+            guard let path = file.path(in: settings) else { continue }
+            notes.append("The backup lacks the boot file \(APIRefusal.shown(path)). The machine starts only on a server that has it.")
         }
         var disks: [DiskConfiguration] = []
         for var disk in settings.disks {
@@ -133,7 +169,8 @@ package struct MachineRestore {
                 disk.script = nil
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
-                    formerRepository: repositoryName(for: disk.virtualDevice, formerly: known?.repository), group: group)
+                    formerRepository: repositoryName(for: disk.virtualDevice, formerly: known?.repository), group: group,
+                    lineage: keepsNames ? known?.lineage : nil)
             } else if let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }), !disk.isCDROM || !kept.isCDROM {
                 // The disk may have moved since the backup has left it out, or may have taken the place of a CD drive.
                 disk = kept
@@ -156,8 +193,8 @@ package struct MachineRestore {
         }
         settings.disks = disks
         notes += volumes.notes
-        guard let lost = source.backup.disks.first(where: { disk in !disks.contains { $0.virtualDevice == disk.name } }) else { return }
-        throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost.name)).")
+        guard let lost = source.devices.first(where: { device in !disks.contains { $0.virtualDevice == device } }) else { return }
+        throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost)).")
     }
 
     private mutating func noteHomes(of disks: [DiskConfiguration]) {
@@ -181,7 +218,11 @@ package struct MachineRestore {
     private mutating func sharedVolume(_ known: SavedMachine.Disk?, for disk: DiskConfiguration, _ access: VolumeAccess) -> Volume? {
         guard disk.access.isShared || disk.access == .read, let name = known.flatMap({ VolumeName($0.volume) }) else { return nil }
         let substitute = volumes.survivors.has(name, .disk) ? volumes.survivors.substitute(for: name.text, .disk) : nil
-        guard let volume = state.volume(named: name) ?? substitute.flatMap(state.volume(named:)) else { return nil }
+        let lineage: UniqueIdentifier? = known?.lineage.flatMap { UniqueIdentifier($0) }
+        let same: Volume? = lineage.flatMap { lineage in state.volumes.first { $0.kind == .disk && $0.lineage == lineage } }
+        guard let volume = same ?? state.volume(named: name) ?? substitute.flatMap(state.volume(named:)) else { return nil }
+        // Another disk of the lost pool had this name at another time.
+        if same == nil, lineage != nil, volume.provenance == .backup, volume.predecessor != nil { return nil }
         if access.mayShare(volume, isWritten: disk.access == .sharedWrite) { return volume }
         if volume.kind == .disk, source.has(disk.virtualDevice) {
             notes.append("The machine does not get the pool's disk \"\(volume.name)\", because its owners do not share that disk.")
@@ -196,7 +237,7 @@ package struct MachineRestore {
     }
 
     private func requireDisks() throws(APIRefusal) {
-        guard source.backup.disks.isEmpty else { return }
+        guard source.devices.isEmpty else { return }
         throw APIRefusal(
             .conflict, cause: "The backup \(source.shortName) has no disks.",
             remedy: RemedyDocument(
@@ -338,14 +379,14 @@ package struct MachineRestore {
         notes.append("\(lost) That disk comes from the backup, so it is older than the machine's other disks.")
         return try volumes.add(
             disk.virtualDevice, known.isISO ? .iso : .disk, named: known.volume, after: machine.name.text,
-            formerRepository: known.repository, group: nil)
+            formerRepository: known.repository, group: nil, lineage: known.lineage)
     }
 
     package mutating func attach(_ device: String?, to machine: VirtualMachine) throws(APIRefusal) -> PoolCommand {
         try requireDisks()
-        let devices = source.backup.disks.map(\.name)
+        let devices = source.devices
         let device = device ?? original.settings.disks.map(\.virtualDevice).first(where: source.has) ?? devices[0]
-        guard source.has(device) else {
+        guard devices.contains(device) else {
             throw .badValue("disk", device, expected: "a disk of the backup: \(devices.prefix(16).joined(separator: ", "))")
         }
         guard let free = try ConfigurationEdit.presentSettings(of: machine).freeDisk else {
@@ -435,9 +476,10 @@ struct RestoredVolumes {
     /// - Parameters:
     ///   - image: the name within the backup.
     ///   - name: the name of the volume, if it is free. Otherwise the volume is named after `owner`.
+    ///   - lineage: that of the saved disk, unless the volume is a copy of it.
     mutating func add(
         _ image: String, _ kind: VolumeKind, named name: String?, after owner: String, formerRepository: String?, group: GroupReference?,
-        isApproved: Bool = false
+        isApproved: Bool = false, lineage: String? = nil
     ) throws(APIRefusal) -> String {
         guard let disk = source.backup.disks.first(where: { $0.name == image }) else {
             throw source.damaged("It does not have the file \(APIRefusal.shown(image)).")
@@ -445,6 +487,7 @@ struct RestoredVolumes {
         var content = BackupSource(target: source.target, backup: source.backup.id, disk: image, bytes: disk.bytes)
         content.allowsHoles = source.allowsHoles
         content.isTest = isTest
+        if state.provesBackups { content.lineage = lineage.flatMap { UniqueIdentifier($0) } }
         if reservesSpace { content.space = Mebibytes(Int(disk.dataBytes >> 20)) }
         let former = formerRepository.flatMap(RepositoryName.init).flatMap(state.repository(named:)).flatMap { $0.job == nil ? $0 : nil }
         let repository = if let known = wanted ?? former ?? home { known } else { try state.repository(for: content.size) }

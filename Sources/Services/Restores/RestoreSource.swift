@@ -1,5 +1,6 @@
 package import AgentPorts
 import APIDocuments
+import Backups
 import FoundationEssentials
 package import PoolModel
 package import PoolRequests
@@ -24,7 +25,11 @@ package struct RestoreSource: Sendable {
 
     package func has(_ disk: String) -> Bool { backup.disks.contains { $0.name == disk } }
 
+    /// The names of the guest's disks, without the boot files.
+    var devices: [String] { backup.disks.map(\.name).filter { name in !BootFile.allCases.contains { $0.image == name } } }
+
     package func isDamaged(in state: PoolView) -> Bool { state.record(of: backup.id, at: target)?.isDamaged == true }
+    package func isDoubtful(in state: PoolView) -> Bool { state.isDoubtful(listed) }
 
     /// Whether this is an older backup of the same machine or pool.
     func precedes(_ other: RestoreSource) -> Bool {
@@ -32,7 +37,7 @@ package struct RestoreSource: Sendable {
             && backup.sequence < other.backup.sequence && listed.lineage == other.listed.lineage
     }
 
-    /// This backup of a pool, unless it lacks one of the files and an older one has them all. Such files never change.
+    /// This backup of a pool, unless it lacks one of the files and an older one has them all.
     func holder(of images: [String], among backups: [RestoreSource]) -> RestoreSource {
         if images.allSatisfy(has) { return self }
         return backups.filter { $0.precedes(self) && images.allSatisfy($0.has) }.max { $0.backup.sequence < $1.backup.sequence } ?? self

@@ -149,7 +149,7 @@ extension StorageOperation {
         case .restoreMemory: nil
         case .export(let place, let disks, _): (place, disks.reduce(.zero) { $0 + $1.size })
         case .importDisk(let place, _, let member, _): (place, member.size)
-        case .prepare, .takeOver, .emptyBin, .adopt, .resize, .delete, .move, .snapshot: nil
+        case .prepare, .takeOver, .emptyBin, .adopt, .resize, .delete, .release, .move, .snapshot: nil
         }
     }
 }

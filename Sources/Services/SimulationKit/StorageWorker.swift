@@ -95,6 +95,7 @@ struct StorageWorker {
             return .done(StorageFindings(identity: pool.storage.identity))
         case .resize(let place, let size): return pool.storage.grow(place, to: size)
         case .adopt(let place): return pool.storage.grow(place, to: .zero)
+        case .release: return .done(StorageFindings(isFileKept: true))
         case .delete(let place):
             if let sentence = pool.checks.use(of: place.path) { pool.violated("The disk \(place.path) was deleted, but \(sentence).") }
             return pool.storage.delete(place, trustsName: pool.plantedBug == .deletesByName)

@@ -29,6 +29,7 @@ const STATE_LOOKS = {
   verified: { word: "Verified", symbol: "done", tone: "good" },
   unverified: { word: "Not yet verified", symbol: "clock", tone: "quiet" },
   damaged: { word: "Damaged", symbol: "error", tone: "bad" },
+  doubtful: { word: "Doubtful", symbol: "error", tone: "warn" },
 };
 const CONSISTENCIES = { "crash-consistent": "crash-consistent", frozen: "file systems frozen", "powered-off": "machine was off" };
 

@@ -181,6 +181,18 @@ function ChangeDialog({ target, onClose }) {
 }
 
 /** @param {AboutTarget} props */
+function KeyDialog({ target, onClose }) {
+  const { value: random } = useReading(makeToken, "key");
+  const submit = () => random && request("PATCH", `/backup-targets/${part(target.name)}`, { body: { newKey: random.text } });
+  return html`
+    <${FormDialog} title=${`Change the key of target ${target.name}`} action="Change the key" onClose=${onClose} onSubmit=${submit} isDisabled=${!random}>
+      <p>The new key opens all backups, and the former one stops working. Anybody who has used the former key may still be able to read the data.</p>
+      ${random && html`<${RecoverySheet} name=${target.name} address=${target.address} secret=${random.text} />`}
+    <//>
+  `;
+}
+
+/** @param {AboutTarget} props */
 const CheckDialog = ({ target, onClose }) => html`
   <${FormDialog}
     title=${`Check target ${target.name}`}
@@ -199,6 +211,8 @@ const CheckDialog = ({ target, onClose }) => html`
 const OBJECT_LOOKS = {
   failed: BACKUP_LOOKS.failed,
   "left-out": { word: "Left out", symbol: "error", tone: "warn" },
+  unfinished: { word: "Will be deleted first", symbol: "error", tone: "warn" },
+  deleted: { word: "Deleted first", symbol: "done", tone: "quiet" },
   new: { word: "Will be restored", symbol: "plus", tone: "busy" },
   restored: { word: "Restored", symbol: "done", tone: "good" },
   present: { word: "Already here", symbol: "done", tone: "quiet" },
@@ -269,7 +283,7 @@ function PoolRestoreDialog({ target, view, onClose }) {
             : "Only backups of machines"}: ${count(report.total, "object")}.
         </p>
         ${!isComplete && html`<${Progress} permille=${(1000 * objects.length) / report.total} label="Restore" />`}
-        <${Table} label="Objects" items=${objects} columns=${OBJECT_COLUMNS} keyOf=${({ kind, name }) => `${kind} ${name}`} />
+        <${Table} label="Objects" items=${objects} columns=${OBJECT_COLUMNS} keyOf=${({ kind, name, status }) => `${kind} ${name} ${status}`} />
         ${report.isDryRun && box}
       `}
     <//>
@@ -308,6 +322,7 @@ export function Targets({ view, canAct }) {
   const menu = (target) => [
     ["Check now", "done", () => setDialog({ Shown: CheckDialog, target })],
     ["Change", "edit", () => setDialog({ Shown: ChangeDialog, target })],
+    ["Change the key", "edit", () => setDialog({ Shown: KeyDialog, target })],
     ["Restore a pool", "history", () => setDialog({ Shown: PoolRestoreDialog, target }), "", "After the loss of all servers"],
     menuItem("remove-target", () => attempt("remove-target", [target.name], () => request("DELETE", `/backup-targets/${part(target.name)}`))),
   ];

@@ -25,7 +25,7 @@ function BackUpDialog({ machine, onClose }) {
   const { value } = useReading(async () => (isAdministrator ? getAll("/backup-targets", "targets") : undefined), "targets");
   const targets = value?.documents ?? [];
   const submit = (/** @type {Form} */ form) =>
-    request("POST", `/vms/${part(machine.name)}/backups`, { body: { target: form.get("target") || undefined, freeze: form.has("freeze") } }).then(arrival);
+    request("POST", `/vms/${part(machine.name)}/backups`, { body: { target: form.get("target") || undefined, freeze: form.has("freeze"), readAll: form.has("readAll") || undefined } }).then(arrival);
   if (value && !targets.length) return html`
     <${Dialog} title=${`Back up ${machine.name}`} onClose=${onClose}>
       <div class="fields"><p>The pool has no backup target. Add one first.</p></div>
@@ -40,6 +40,7 @@ function BackUpDialog({ machine, onClose }) {
       <p>The backup belongs to no plan, and stays until somebody deletes it.</p>
       ${targets.length > 1 && html`<${Field} label="Target" name="target" options=${[["", "That of its plan, or the first one"], ...targets.map(({ name }) => name)]} />`}
       ${machine.server && html`<${Check} name="freeze" label="Freeze the file systems of the guest" help="This needs qemu-ga in the guest." />`}
+      <${Check} name="readAll" label="Read all data" help="That takes longer, and finds each write that earlier backups have missed." />
     <//>
   `;
 }

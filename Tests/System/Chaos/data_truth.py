@@ -18,8 +18,13 @@ BYTES = "bytes"
 SIZE = "exact size"
 CHANGE = "an acknowledged change stays"
 SETTINGS = "settings"
+SURVIVOR = "newer data survives a disaster"
+PROOF = "verified means read and whole"
+TIME = "one wrong clock changes nothing"
+SECRET = "the key is the owner's"
 WORKS = "the manual's commands work"
-ROWS = [GOOD, KEPT, HEALED, READABLE, ALERT, OWNER, PLAN, MOMENT, RECORD, FREE, BIN, BYTES, SIZE, CHANGE, SETTINGS, WORKS]
+ROWS = [GOOD, KEPT, HEALED, READABLE, ALERT, OWNER, PLAN, MOMENT, RECORD, FREE, BIN, BYTES, SIZE, CHANGE, SETTINGS, SURVIVOR, PROOF,
+        TIME, SECRET, WORKS]
 
 
 class Verdict:

@@ -25,15 +25,22 @@ class Server:
         self.data = pool.folder / name
         self.log = pool.site.logs / f"{pool.name}-{name}.log"
         self.port = next(PORTS)
+        # More variables for the environment of the next agent.
+        self.variables = {}
         run(self.program, "pool", *verb, "--server-name", name, "--address", f"127.0.0.1:{next(PORTS)}", "--query",
             f"127.0.0.1:{self.port}", "--data", str(self.data), "--hypervisor", "simulated", "--no-start", text=text)
-        self.host = self.start("simulated-host")
-        wait("the simulated host", (self.data / "simulated.sock").exists)
+        self.start_host()
         self.start_agent()
 
     def start(self, *verb):
         with open(self.log, "a") as log:
-            return subprocess.Popen([self.program, *verb, "--data", self.data], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            return subprocess.Popen([self.program, *verb, "--data", self.data], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                    env=os.environ | self.variables)
+
+    def start_host(self):
+        (self.data / "simulated.sock").unlink(missing_ok=True)
+        self.host = self.start("simulated-host")
+        wait("the simulated host", (self.data / "simulated.sock").exists)
 
     def start_agent(self):
         self.agent = self.start("agent", "run")

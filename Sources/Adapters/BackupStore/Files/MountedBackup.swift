@@ -20,7 +20,7 @@ final class MountedBackup: Sendable {
     private let state = Mutex(State())
 
     private init(_ backup: String, _ restic: Restic) {
-        let dump = restic.program(["dump", "--no-lock", backup])
+        let dump = restic.program(["dump", "--no-lock"])
         self.backup = backup
         call = restic.call
         dumpWords = dump.words
@@ -52,8 +52,10 @@ final class MountedBackup: Sendable {
     }
 
     /// Reads a part of a file, or less at its end. Nil after any error, because the mount does not give the cause.
-    func read(_ name: String, at offset: Int64, upTo count: Int) -> [UInt8]? {
-        root.flatMap { Self.read("\(backup)/\(name)", below: $0, at: offset, upTo: count) }
+    ///
+    /// - Parameter other: another backup of the target.
+    func read(_ name: String, of other: String? = nil, at offset: Int64, upTo count: Int) -> [UInt8]? {
+        root.flatMap { Self.read("\(other ?? backup)/\(name)", below: $0, at: offset, upTo: count) }
     }
 
     /// A forged backup can have pipes, and links to the files of this server. So this follows no link, and reads only a regular file.
@@ -79,8 +81,8 @@ final class MountedBackup: Sendable {
     }
 
     /// Reads a whole file with another restic. That one names the cause of an error, and finds data that a prune has moved.
-    func dump(_ name: String, limit: Int) throws(BackupError) -> [UInt8] {
-        let (end, bytes) = try program(dumpWords + ["/\(name)"]).output(limit: limit)
+    func dump(_ name: String, of other: String? = nil, limit: Int) throws(BackupError) -> [UInt8] {
+        let (end, bytes) = try program(dumpWords + [other ?? backup, "/\(name)"]).output(limit: limit)
         guard end.isSuccess else { throw Faults.error(in: end.errors) }
         return bytes
     }

@@ -17,13 +17,28 @@ struct Catalog {
     let backups: [StoredBackup]
     /// The identifiers of the snapshots that were made only for an audit.
     let drafts: [String]
+    /// The identifiers of the marks whose backups are all gone.
+    let needlessMarks: [String]
 
     /// - Parameter bytes: the output of `restic snapshots --json`.
     init(_ bytes: [UInt8]) throws(BackupError) {
         let snapshots: [Snapshot]? = try JSON.read(bytes)
         let all = (snapshots ?? []).compactMap(Self.read)
         drafts = all.filter(\.isDraft).map(\.backup.id)
-        backups = all.filter { !$0.isDraft }.map(\.backup).sorted {
+        let marks: [String: [String]] = Dictionary(
+            (snapshots ?? []).filter { $0.hostname == DoubtMark.host && BackupFindings.isIdentifier($0.id) }.map {
+                ($0.id, DoubtMark.backups(in: $0.tags ?? []))
+            }
+        ) { first, _ in first }
+        let doubtful: Set<String> = Set(marks.values.joined())
+        let present: Set<String> = Set((snapshots ?? []).map(\.id))
+        needlessMarks = marks.filter { present.isDisjoint(with: $0.value) }.keys.sorted()
+        let listed: [StoredBackup] = all.filter { !$0.isDraft }.map { found in
+            var backup: StoredBackup = found.backup
+            backup.isDoubtful = doubtful.contains(backup.id)
+            return backup
+        }
+        backups = listed.sorted {
             ($0.subject.identifier, $0.sequence, $0.time, $0.id) < ($1.subject.identifier, $1.sequence, $1.time, $1.id)
         }
     }
@@ -34,6 +49,7 @@ struct Catalog {
         facts.append(("time", "\(backup.time.milliseconds)"))
         facts += backup.disks.map { ("disk.\($0.name)", "\($0.bytes)") }
         facts += backup.disks.map { ("data.\($0.name)", "\($0.dataBytes)") }
+        facts += backup.disks.compactMap { disk in disk.lineage.map { ("volume.\(disk.name)", $0.description) } }
         facts += backup.subject.labels.sorted { $0.key < $1.key }.map { ("label.\($0.key)", $0.value) }
         if isDraft { facts.append(("draft", "yes")) }
         return ["--host", backup.subject.identifier.description] + facts.map { "--tag=\(Names.escaped($0.0))=\(Names.escaped($0.1))" }
@@ -64,7 +80,12 @@ struct Catalog {
             Names.isIdentifier(snapshot.id), labels.count <= mostLabels, disks.count <= mostDisks,
             Set(disks.map(\.name)).count == disks.count
         else { return nil }
-        disks = disks.map { StoredBackup.Disk(name: $0.name, bytes: $0.bytes, dataBytes: number("data.\($0.name)") ?? 0) }
+        disks = disks.map { named in
+            var disk: StoredBackup.Disk = StoredBackup.Disk(
+                name: named.name, bytes: named.bytes, dataBytes: number("data.\(named.name)") ?? 0)
+            disk.lineage = facts["volume.\(named.name)"].flatMap { UniqueIdentifier($0) }
+            return disk
+        }
         let subject = BackupSubject(kind: kind, identifier: identifier, name: name, labels: labels)
         let backup = StoredBackup(id: snapshot.id, subject: subject, time: PoolTime(milliseconds: time), sequence: sequence, disks: disks)
         return (backup, facts["draft"] != nil)

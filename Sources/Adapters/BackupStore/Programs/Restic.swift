@@ -20,6 +20,8 @@ struct Restic {
     private let variables: [String]
     /// The options that limit the bandwidth. Somebody waits for a restore, so it does not get them.
     private let limits: [String]
+    /// Whether all of its commands are background work, for which nobody waits.
+    var isInBackground: Bool = false
 
     init(_ target: BackupAccess, _ call: StoreCall) throws(BackupError) {
         guard let address = BackupAddress(target.address) else { throw BackupError(.invalid, "the address has a wrong form") }
@@ -77,7 +79,7 @@ struct Restic {
 
     /// - Parameter launcher: the words of a program that ends by running restic.
     func program(_ arguments: [String], launcher: [String] = []) -> WatchedProgram {
-        let isBackground = ["backup", "prune", "check"].contains(arguments[0])
+        let isBackground = isInBackground || ["backup", "prune", "check"].contains(arguments[0])
         let options = isBackground ? self.options + limits : self.options
         var program = WatchedProgram(launcher + [call.settings.restic] + options + arguments, call)
         program.variables = variables
@@ -168,7 +170,7 @@ struct Restic {
     }
 
     func catalog(of subject: UniqueIdentifier?) throws(BackupError) -> Catalog {
-        let host = subject.map { ["--host", $0.description] } ?? []
+        let host = subject.map { ["--host", $0.description, "--host", DoubtMark.host] } ?? []
         var bytes: [UInt8] = []
         var listing = program(["snapshots", "--json", "--no-lock"] + host)
         // restic only warns of a snapshot that it cannot load. One that is gone was forgotten just now.
@@ -205,11 +207,17 @@ struct Restic {
             guard found.count <= 1 else { throw BackupError(.invalid, "several backups begin with \(wanted)") }
             chosen += found.map(\.id)
         }
-        for start in stride(from: 0, to: chosen.count, by: 1_000) { try run(["forget"] + chosen[start...].prefix(1_000)) }
+        try forget(snapshots: chosen)
     }
 
+    private func forget(snapshots: [String]) throws(BackupError) {
+        for start in stride(from: 0, to: snapshots.count, by: 1_000) { try run(["forget"] + snapshots[start...].prefix(1_000)) }
+    }
+
+    /// A mark goes only here, because a backup that is lost may come back until its data is pruned.
     func prune() throws(BackupError) {
-        try forget([])
+        let catalog: Catalog = try catalog(of: nil)
+        try forget(snapshots: catalog.drafts + catalog.needlessMarks)
         do { try run(["prune"]) } catch {
             guard error.kind == .targetFull else { throw error }
             // This only deletes whole packs, so it needs almost no space.

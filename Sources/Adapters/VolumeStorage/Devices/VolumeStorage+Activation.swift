@@ -32,7 +32,7 @@ extension VolumeStorage {
         case .prepare(let place), .takeOver(let place, _), .emptyBin(let place): return await active.hold([], in: place)
         case .create(let place, _), .keepMemory(let place, _), .restoreMemory(let place, _), .restore(let place, _),
             .fetch(let place, _, _), .receive(let place, _, _, _, _), .download(let place, _, _, _),
-            .adopt(let place), .resize(let place, _), .delete(let place), .move(.discard(let place)):
+            .adopt(let place), .resize(let place, _), .delete(let place), .release(let place), .move(.discard(let place)):
             return await active.hold([place])
         case .copy(let place, let other, _), .importDisk(let place, let other, _, _), .move(.mirror(let place, let other, _)),
             .move(.settle(let place, let other)):

@@ -4101,6 +4101,14 @@ nonisolated struct WireRepositoryRequest: Sendable {
     set {request = .unlock(newValue)}
   }
 
+  var compared: WireNewerDescriptions {
+    get {
+      if case .compared(let v)? = request {return v}
+      return WireNewerDescriptions()
+    }
+    set {request = .compared(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -4111,8 +4119,21 @@ nonisolated struct WireRepositoryRequest: Sendable {
     case source(WireStorageSource)
     case lock(WireTakeRepositoryLock)
     case unlock(WireRepositoryLock)
+    case compared(WireNewerDescriptions)
 
   }
+
+  init() {}
+}
+
+nonisolated struct WireNewerDescriptions: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var machines: [UInt64] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 }
@@ -4216,9 +4237,20 @@ nonisolated struct WireBackupSource: Sendable {
 
   var isTest: Bool = false
 
+  var lineage: WireUuid {
+    get {_lineage ?? WireUuid()}
+    set {_lineage = newValue}
+  }
+  /// Returns true if `lineage` has been explicitly set.
+  var hasLineage: Bool {self._lineage != nil}
+  /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+  mutating func clearLineage() {self._lineage = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _lineage: WireUuid? = nil
 }
 
 nonisolated struct WireRestoreProbe: Sendable {
@@ -4409,6 +4441,14 @@ nonisolated struct WireRestoreCommand: @unchecked Sendable {
     set {_uniqueStorage()._kind = .failedTest(newValue)}
   }
 
+  var despiteLock: WireCommand {
+    get {
+      if case .despiteLock(let v)? = _storage._kind {return v}
+      return WireCommand()
+    }
+    set {_uniqueStorage()._kind = .despiteLock(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -4418,6 +4458,7 @@ nonisolated struct WireRestoreCommand: @unchecked Sendable {
     case test(WireRestoreTest)
     case report(WireRestoreReport)
     case failedTest(WireRestoreTestResult)
+    case despiteLock(WireCommand)
 
   }
 
@@ -6793,6 +6834,14 @@ nonisolated struct WireBackupWork: Sendable {
     set {kind = .saveDisk(newValue)}
   }
 
+  var verify: Bool {
+    get {
+      if case .verify(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .verify(newValue)}
+  }
+
   var run: WireBackupRun {
     get {_run ?? WireBackupRun()}
     set {_run = newValue}
@@ -6804,6 +6853,8 @@ nonisolated struct WireBackupWork: Sendable {
 
   var freezes: Bool = false
 
+  var readsAll: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -6813,6 +6864,7 @@ nonisolated struct WireBackupWork: Sendable {
     case forget(WireBackupList)
     case check(Bool)
     case saveDisk(UInt64)
+    case verify(Bool)
 
   }
 
@@ -6821,116 +6873,133 @@ nonisolated struct WireBackupWork: Sendable {
   fileprivate var _run: WireBackupRun? = nil
 }
 
-nonisolated struct WireBackupCommand: Sendable {
+nonisolated struct WireBackupCommand: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var kind: WireBackupCommand.OneOf_Kind? = nil
+  var kind: OneOf_Kind? {
+    get {return _storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
   var putTarget: WireBackupTargetDefinition {
     get {
-      if case .putTarget(let v)? = kind {return v}
+      if case .putTarget(let v)? = _storage._kind {return v}
       return WireBackupTargetDefinition()
     }
-    set {kind = .putTarget(newValue)}
+    set {_uniqueStorage()._kind = .putTarget(newValue)}
   }
 
   var removeTarget: String {
     get {
-      if case .removeTarget(let v)? = kind {return v}
+      if case .removeTarget(let v)? = _storage._kind {return v}
       return String()
     }
-    set {kind = .removeTarget(newValue)}
+    set {_uniqueStorage()._kind = .removeTarget(newValue)}
   }
 
   var putPlan: WireBackupPlanDefinition {
     get {
-      if case .putPlan(let v)? = kind {return v}
+      if case .putPlan(let v)? = _storage._kind {return v}
       return WireBackupPlanDefinition()
     }
-    set {kind = .putPlan(newValue)}
+    set {_uniqueStorage()._kind = .putPlan(newValue)}
   }
 
   var removePlan: String {
     get {
-      if case .removePlan(let v)? = kind {return v}
+      if case .removePlan(let v)? = _storage._kind {return v}
       return String()
     }
-    set {kind = .removePlan(newValue)}
+    set {_uniqueStorage()._kind = .removePlan(newValue)}
   }
 
   var runPlan: WireBackupRun {
     get {
-      if case .runPlan(let v)? = kind {return v}
+      if case .runPlan(let v)? = _storage._kind {return v}
       return WireBackupRun()
     }
-    set {kind = .runPlan(newValue)}
+    set {_uniqueStorage()._kind = .runPlan(newValue)}
   }
 
   var backUp: String {
     get {
-      if case .backUp(let v)? = kind {return v}
+      if case .backUp(let v)? = _storage._kind {return v}
       return String()
     }
-    set {kind = .backUp(newValue)}
+    set {_uniqueStorage()._kind = .backUp(newValue)}
   }
 
   var begin: WireBackupWork {
     get {
-      if case .begin(let v)? = kind {return v}
+      if case .begin(let v)? = _storage._kind {return v}
       return WireBackupWork()
     }
-    set {kind = .begin(newValue)}
+    set {_uniqueStorage()._kind = .begin(newValue)}
   }
 
   var forget: WireBackupList {
     get {
-      if case .forget(let v)? = kind {return v}
+      if case .forget(let v)? = _storage._kind {return v}
       return WireBackupList()
     }
-    set {kind = .forget(newValue)}
+    set {_uniqueStorage()._kind = .forget(newValue)}
   }
 
   var report: WireTargetReport {
     get {
-      if case .report(let v)? = kind {return v}
+      if case .report(let v)? = _storage._kind {return v}
       return WireTargetReport()
     }
-    set {kind = .report(newValue)}
+    set {_uniqueStorage()._kind = .report(newValue)}
   }
 
   /// Whether the check reads all data.
   var acceptLoss: Bool {
     get {
-      if case .acceptLoss(let v)? = kind {return v}
+      if case .acceptLoss(let v)? = _storage._kind {return v}
       return false
     }
-    set {kind = .acceptLoss(newValue)}
+    set {_uniqueStorage()._kind = .acceptLoss(newValue)}
   }
 
   var wrote: WireWriteReport {
     get {
-      if case .wrote(let v)? = kind {return v}
+      if case .wrote(let v)? = _storage._kind {return v}
       return WireWriteReport()
     }
-    set {kind = .wrote(newValue)}
+    set {_uniqueStorage()._kind = .wrote(newValue)}
   }
 
-  var isNew: Bool = false
+  var isNew: Bool {
+    get {_storage._isNew}
+    set {_uniqueStorage()._isNew = newValue}
+  }
 
-  var target: String = String()
+  var target: String {
+    get {_storage._target}
+    set {_uniqueStorage()._target = newValue}
+  }
 
-  var freezes: Bool = false
+  var freezes: Bool {
+    get {_storage._freezes}
+    set {_uniqueStorage()._freezes = newValue}
+  }
 
   var owners: WireOwners {
-    get {_owners ?? WireOwners()}
-    set {_owners = newValue}
+    get {_storage._owners ?? WireOwners()}
+    set {_uniqueStorage()._owners = newValue}
   }
   /// Returns true if `owners` has been explicitly set.
-  var hasOwners: Bool {self._owners != nil}
+  var hasOwners: Bool {_storage._owners != nil}
   /// Clears the value of `owners`. Subsequent reads from it will return its default value.
-  mutating func clearOwners() {self._owners = nil}
+  mutating func clearOwners() {_uniqueStorage()._owners = nil}
+
+  var readsAll: Bool {
+    get {_storage._readsAll}
+    set {_uniqueStorage()._readsAll = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6952,7 +7021,7 @@ nonisolated struct WireBackupCommand: Sendable {
 
   init() {}
 
-  fileprivate var _owners: WireOwners? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireTargetReport: Sendable {
@@ -6984,6 +7053,10 @@ nonisolated struct WireTargetReport: Sendable {
   var checked: String = String()
 
   var isSuspect: Bool = false
+
+  var verified: [UInt64] = []
+
+  var doubtful: [UInt64] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -7019,6 +7092,8 @@ nonisolated struct WireBackupRecord: Sendable {
   var isReleased: Bool = false
 
   var isForeign: Bool = false
+
+  var isDoubtful: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -7065,9 +7140,24 @@ nonisolated struct WireBackupFindings: Sendable {
 
   var origins: [WireWriteOrigin] = []
 
+  var isFreezeFailed: Bool = false
+
+  var lacksBootFiles: Bool = false
+
+  var doubtedSince: Int64 {
+    get {_doubtedSince ?? 0}
+    set {_doubtedSince = newValue}
+  }
+  /// Returns true if `doubtedSince` has been explicitly set.
+  var hasDoubtedSince: Bool {self._doubtedSince != nil}
+  /// Clears the value of `doubtedSince`. Subsequent reads from it will return its default value.
+  mutating func clearDoubtedSince() {self._doubtedSince = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _doubtedSince: Int64? = nil
 }
 
 nonisolated struct WireDiskTurn: Sendable {
@@ -7335,6 +7425,11 @@ nonisolated struct WireBackupTargetState: @unchecked Sendable {
     set {_uniqueStorage()._isCheckDue = newValue}
   }
 
+  var isReadingDue: Bool {
+    get {_storage._isReadingDue}
+    set {_uniqueStorage()._isReadingDue = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -7501,6 +7596,15 @@ nonisolated struct WireBackupResultState: @unchecked Sendable {
     get {_storage._due}
     set {_uniqueStorage()._due = newValue}
   }
+
+  var doubtedSince: Int64 {
+    get {_storage._doubtedSince ?? 0}
+    set {_uniqueStorage()._doubtedSince = newValue}
+  }
+  /// Returns true if `doubtedSince` has been explicitly set.
+  var hasDoubtedSince: Bool {_storage._doubtedSince != nil}
+  /// Clears the value of `doubtedSince`. Subsequent reads from it will return its default value.
+  mutating func clearDoubtedSince() {_uniqueStorage()._doubtedSince = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -10454,6 +10558,20 @@ nonisolated struct WireRepositoryState: @unchecked Sendable {
   /// Clears the value of `lock`. Subsequent reads from it will return its default value.
   mutating func clearLock() {_uniqueStorage()._lock = nil}
 
+  var recoveredAt: UInt64 {
+    get {_storage._recoveredAt ?? 0}
+    set {_uniqueStorage()._recoveredAt = newValue}
+  }
+  /// Returns true if `recoveredAt` has been explicitly set.
+  var hasRecoveredAt: Bool {_storage._recoveredAt != nil}
+  /// Clears the value of `recoveredAt`. Subsequent reads from it will return its default value.
+  mutating func clearRecoveredAt() {_uniqueStorage()._recoveredAt = nil}
+
+  var outdatedMachines: [UInt64] {
+    get {_storage._outdatedMachines}
+    set {_uniqueStorage()._outdatedMachines = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -10650,6 +10768,20 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     get {_storage._writeRecords}
     set {_uniqueStorage()._writeRecords = newValue}
   }
+
+  var provenance: String {
+    get {_storage._provenance}
+    set {_uniqueStorage()._provenance = newValue}
+  }
+
+  var predecessor: WireUuid {
+    get {_storage._predecessor ?? WireUuid()}
+    set {_uniqueStorage()._predecessor = newValue}
+  }
+  /// Returns true if `predecessor` has been explicitly set.
+  var hasPredecessor: Bool {_storage._predecessor != nil}
+  /// Clears the value of `predecessor`. Subsequent reads from it will return its default value.
+  mutating func clearPredecessor() {_uniqueStorage()._predecessor = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -19448,7 +19580,7 @@ nonisolated extension WireTakeRepositoryLock: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0\u{1}compared\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19528,6 +19660,19 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
           self.request = .unlock(v)
         }
       }()
+      case 9: try {
+        var v: WireNewerDescriptions?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .compared(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .compared(v)
+        }
+      }()
       default: break
       }
     }
@@ -19570,6 +19715,10 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
       guard case .unlock(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     }()
+    case .compared?: try {
+      guard case .compared(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -19578,6 +19727,36 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
   static func ==(lhs: WireRepositoryRequest, rhs: WireRepositoryRequest) -> Bool {
     if lhs.repository != rhs.repository {return false}
     if lhs.request != rhs.request {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNewerDescriptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NewerDescriptions"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machines\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.machines) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.machines.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.machines, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNewerDescriptions, rhs: WireNewerDescriptions) -> Bool {
+    if lhs.machines != rhs.machines {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19764,7 +19943,7 @@ nonisolated extension WireVolumeRestore: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupSource"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0\u{3}space_mebibytes\0\u{3}is_test\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}backup\0\u{1}disk\0\u{1}bytes\0\u{3}allows_holes\0\u{3}space_mebibytes\0\u{3}is_test\0\u{1}lineage\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19779,12 +19958,17 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 5: try { try decoder.decodeSingularBoolField(value: &self.allowsHoles) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.spaceMebibytes) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isTest) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._lineage) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.target.isEmpty {
       try visitor.visitSingularStringField(value: self.target, fieldNumber: 1)
     }
@@ -19806,6 +19990,9 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isTest != false {
       try visitor.visitSingularBoolField(value: self.isTest, fieldNumber: 7)
     }
+    try { if let v = self._lineage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -19817,6 +20004,7 @@ nonisolated extension WireBackupSource: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.allowsHoles != rhs.allowsHoles {return false}
     if lhs.spaceMebibytes != rhs.spaceMebibytes {return false}
     if lhs.isTest != rhs.isTest {return false}
+    if lhs._lineage != rhs._lineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -20058,7 +20246,7 @@ nonisolated extension WireRestoreReport: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireRestoreCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RestoreCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}volumes\0\u{1}create\0\u{1}replace\0\u{1}attach\0\u{1}test\0\u{1}report\0\u{3}failed_test\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}volumes\0\u{1}create\0\u{1}replace\0\u{1}attach\0\u{1}test\0\u{1}report\0\u{3}failed_test\0\u{3}despite_lock\0")
 
   fileprivate class _StorageClass {
     var _machine: String = String()
@@ -20175,6 +20363,19 @@ nonisolated extension WireRestoreCommand: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._kind = .failedTest(v)
           }
         }()
+        case 9: try {
+          var v: WireCommand?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .despiteLock(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .despiteLock(v)
+          }
+        }()
         default: break
         }
       }
@@ -20217,6 +20418,10 @@ nonisolated extension WireRestoreCommand: SwiftProtobuf.Message, SwiftProtobuf._
       case .failedTest?: try {
         guard case .failedTest(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .despiteLock?: try {
+        guard case .despiteLock(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
       }()
       case nil: break
       }
@@ -24591,7 +24796,7 @@ nonisolated extension WireBackupList: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupWork"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}back_up\0\u{3}save_pool\0\u{1}expire\0\u{1}forget\0\u{1}check\0\u{1}run\0\u{1}freezes\0\u{3}save_disk\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}back_up\0\u{3}save_pool\0\u{1}expire\0\u{1}forget\0\u{1}check\0\u{1}run\0\u{1}freezes\0\u{3}save_disk\0\u{1}verify\0\u{3}reads_all\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24654,6 +24859,15 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
           self.kind = .saveDisk(v)
         }
       }()
+      case 9: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .verify(v)
+        }
+      }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.readsAll) }()
       default: break
       }
     }
@@ -24693,9 +24907,20 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.freezes != false {
       try visitor.visitSingularBoolField(value: self.freezes, fieldNumber: 7)
     }
-    try { if case .saveDisk(let v)? = self.kind {
+    switch self.kind {
+    case .saveDisk?: try {
+      guard case .saveDisk(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
-    } }()
+    }()
+    case .verify?: try {
+      guard case .verify(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 9)
+    }()
+    default: break
+    }
+    if self.readsAll != false {
+      try visitor.visitSingularBoolField(value: self.readsAll, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -24703,6 +24928,7 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.kind != rhs.kind {return false}
     if lhs._run != rhs._run {return false}
     if lhs.freezes != rhs.freezes {return false}
+    if lhs.readsAll != rhs.readsAll {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24710,222 +24936,273 @@ nonisolated extension WireBackupWork: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0\u{1}report\0\u{3}accept_loss\0\u{1}wrote\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}put_target\0\u{3}remove_target\0\u{3}put_plan\0\u{3}remove_plan\0\u{3}run_plan\0\u{3}back_up\0\u{1}begin\0\u{1}forget\0\u{3}is_new\0\u{1}target\0\u{1}freezes\0\u{1}owners\0\u{1}report\0\u{3}accept_loss\0\u{1}wrote\0\u{3}reads_all\0")
+
+  fileprivate class _StorageClass {
+    var _kind: WireBackupCommand.OneOf_Kind?
+    var _isNew: Bool = false
+    var _target: String = String()
+    var _freezes: Bool = false
+    var _owners: WireOwners? = nil
+    var _readsAll: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _isNew = source._isNew
+      _target = source._target
+      _freezes = source._freezes
+      _owners = source._owners
+      _readsAll = source._readsAll
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try {
-        var v: WireBackupTargetDefinition?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .putTarget(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try {
+          var v: WireBackupTargetDefinition?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .putTarget(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .putTarget(v)
+          }
+        }()
+        case 2: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .removeTarget(v)
+          }
+        }()
+        case 3: try {
+          var v: WireBackupPlanDefinition?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .putPlan(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .putPlan(v)
+          }
+        }()
+        case 4: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .removePlan(v)
+          }
+        }()
+        case 5: try {
+          var v: WireBackupRun?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .runPlan(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .runPlan(v)
+          }
+        }()
+        case 6: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .backUp(v)
+          }
+        }()
+        case 7: try {
+          var v: WireBackupWork?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .begin(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .begin(v)
+          }
+        }()
+        case 8: try {
+          var v: WireBackupList?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .forget(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .forget(v)
+          }
+        }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._isNew) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._target) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._freezes) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
+        case 13: try {
+          var v: WireTargetReport?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .report(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .report(v)
+          }
+        }()
+        case 14: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .acceptLoss(v)
+          }
+        }()
+        case 15: try {
+          var v: WireWriteReport?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .wrote(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .wrote(v)
+          }
+        }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._readsAll) }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .putTarget(v)
-        }
-      }()
-      case 2: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.kind != nil {try decoder.handleConflictingOneOf()}
-          self.kind = .removeTarget(v)
-        }
-      }()
-      case 3: try {
-        var v: WireBackupPlanDefinition?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .putPlan(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .putPlan(v)
-        }
-      }()
-      case 4: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.kind != nil {try decoder.handleConflictingOneOf()}
-          self.kind = .removePlan(v)
-        }
-      }()
-      case 5: try {
-        var v: WireBackupRun?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .runPlan(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .runPlan(v)
-        }
-      }()
-      case 6: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.kind != nil {try decoder.handleConflictingOneOf()}
-          self.kind = .backUp(v)
-        }
-      }()
-      case 7: try {
-        var v: WireBackupWork?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .begin(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .begin(v)
-        }
-      }()
-      case 8: try {
-        var v: WireBackupList?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .forget(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .forget(v)
-        }
-      }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.isNew) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.target) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.freezes) }()
-      case 12: try { try decoder.decodeSingularMessageField(value: &self._owners) }()
-      case 13: try {
-        var v: WireTargetReport?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .report(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .report(v)
-        }
-      }()
-      case 14: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.kind != nil {try decoder.handleConflictingOneOf()}
-          self.kind = .acceptLoss(v)
-        }
-      }()
-      case 15: try {
-        var v: WireWriteReport?
-        var hadOneofValue = false
-        if let current = self.kind {
-          hadOneofValue = true
-          if case .wrote(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .wrote(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    switch self.kind {
-    case .putTarget?: try {
-      guard case .putTarget(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    }()
-    case .removeTarget?: try {
-      guard case .removeTarget(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
-    }()
-    case .putPlan?: try {
-      guard case .putPlan(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .removePlan?: try {
-      guard case .removePlan(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-    }()
-    case .runPlan?: try {
-      guard case .runPlan(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .backUp?: try {
-      guard case .backUp(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
-    }()
-    case .begin?: try {
-      guard case .begin(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .forget?: try {
-      guard case .forget(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    }()
-    default: break
-    }
-    if self.isNew != false {
-      try visitor.visitSingularBoolField(value: self.isNew, fieldNumber: 9)
-    }
-    if !self.target.isEmpty {
-      try visitor.visitSingularStringField(value: self.target, fieldNumber: 10)
-    }
-    if self.freezes != false {
-      try visitor.visitSingularBoolField(value: self.freezes, fieldNumber: 11)
-    }
-    try { if let v = self._owners {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    } }()
-    switch self.kind {
-    case .report?: try {
-      guard case .report(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    }()
-    case .acceptLoss?: try {
-      guard case .acceptLoss(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
-    }()
-    case .wrote?: try {
-      guard case .wrote(let v)? = self.kind else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
-    }()
-    default: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      switch _storage._kind {
+      case .putTarget?: try {
+        guard case .putTarget(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      }()
+      case .removeTarget?: try {
+        guard case .removeTarget(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+      }()
+      case .putPlan?: try {
+        guard case .putPlan(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .removePlan?: try {
+        guard case .removePlan(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+      }()
+      case .runPlan?: try {
+        guard case .runPlan(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .backUp?: try {
+        guard case .backUp(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+      }()
+      case .begin?: try {
+        guard case .begin(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .forget?: try {
+        guard case .forget(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      default: break
+      }
+      if _storage._isNew != false {
+        try visitor.visitSingularBoolField(value: _storage._isNew, fieldNumber: 9)
+      }
+      if !_storage._target.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._target, fieldNumber: 10)
+      }
+      if _storage._freezes != false {
+        try visitor.visitSingularBoolField(value: _storage._freezes, fieldNumber: 11)
+      }
+      try { if let v = _storage._owners {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      switch _storage._kind {
+      case .report?: try {
+        guard case .report(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      }()
+      case .acceptLoss?: try {
+        guard case .acceptLoss(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 14)
+      }()
+      case .wrote?: try {
+        guard case .wrote(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
+      default: break
+      }
+      if _storage._readsAll != false {
+        try visitor.visitSingularBoolField(value: _storage._readsAll, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBackupCommand, rhs: WireBackupCommand) -> Bool {
-    if lhs.kind != rhs.kind {return false}
-    if lhs.isNew != rhs.isNew {return false}
-    if lhs.target != rhs.target {return false}
-    if lhs.freezes != rhs.freezes {return false}
-    if lhs._owners != rhs._owners {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._isNew != rhs_storage._isNew {return false}
+        if _storage._target != rhs_storage._target {return false}
+        if _storage._freezes != rhs_storage._freezes {return false}
+        if _storage._owners != rhs_storage._owners {return false}
+        if _storage._readsAll != rhs_storage._readsAll {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -24933,7 +25210,7 @@ nonisolated extension WireBackupCommand: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TargetReport"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}attempt\0\u{3}begins_writing\0\u{1}released\0\u{1}found\0\u{1}missing\0\u{1}damaged\0\u{1}checked\0\u{3}is_suspect\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}attempt\0\u{3}begins_writing\0\u{1}released\0\u{1}found\0\u{1}missing\0\u{1}damaged\0\u{1}checked\0\u{3}is_suspect\0\u{1}verified\0\u{1}doubtful\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -24950,6 +25227,8 @@ nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 7: try { try decoder.decodeRepeatedFixed64Field(value: &self.damaged) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.checked) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.isSuspect) }()
+      case 10: try { try decoder.decodeRepeatedFixed64Field(value: &self.verified) }()
+      case 11: try { try decoder.decodeRepeatedFixed64Field(value: &self.doubtful) }()
       default: break
       }
     }
@@ -24987,6 +25266,12 @@ nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isSuspect != false {
       try visitor.visitSingularBoolField(value: self.isSuspect, fieldNumber: 9)
     }
+    if !self.verified.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.verified, fieldNumber: 10)
+    }
+    if !self.doubtful.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.doubtful, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -25000,6 +25285,8 @@ nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.damaged != rhs.damaged {return false}
     if lhs.checked != rhs.checked {return false}
     if lhs.isSuspect != rhs.isSuspect {return false}
+    if lhs.verified != rhs.verified {return false}
+    if lhs.doubtful != rhs.doubtful {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25007,7 +25294,7 @@ nonisolated extension WireTargetReport: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupRecord"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}added_at\0\u{3}verified_at\0\u{1}quarters\0\u{3}is_damaged\0\u{3}is_lost\0\u{3}is_released\0\u{3}is_foreign\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}added_at\0\u{3}verified_at\0\u{1}quarters\0\u{3}is_damaged\0\u{3}is_lost\0\u{3}is_released\0\u{3}is_foreign\0\u{3}is_doubtful\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -25023,6 +25310,7 @@ nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isLost) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isReleased) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isForeign) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.isDoubtful) }()
       default: break
       }
     }
@@ -25057,6 +25345,9 @@ nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.isForeign != false {
       try visitor.visitSingularBoolField(value: self.isForeign, fieldNumber: 8)
     }
+    if self.isDoubtful != false {
+      try visitor.visitSingularBoolField(value: self.isDoubtful, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -25069,6 +25360,7 @@ nonisolated extension WireBackupRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.isLost != rhs.isLost {return false}
     if lhs.isReleased != rhs.isReleased {return false}
     if lhs.isForeign != rhs.isForeign {return false}
+    if lhs.isDoubtful != rhs.isDoubtful {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25111,7 +25403,7 @@ nonisolated extension WireDiskHole: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupFindings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{3}read_mebibytes\0\u{3}added_mebibytes\0\u{1}reading\0\u{3}is_frozen\0\u{1}deleted\0\u{3}lock_days\0\u{1}holes\0\u{1}origins\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{3}read_mebibytes\0\u{3}added_mebibytes\0\u{1}reading\0\u{3}is_frozen\0\u{1}deleted\0\u{3}lock_days\0\u{1}holes\0\u{1}origins\0\u{3}is_freeze_failed\0\u{3}lacks_boot_files\0\u{3}doubted_since\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -25128,12 +25420,19 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
       case 7: try { try decoder.decodeSingularInt32Field(value: &self.lockDays) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.holes) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.origins) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.isFreezeFailed) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.lacksBootFiles) }()
+      case 12: try { try decoder.decodeSingularInt64Field(value: &self._doubtedSince) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.backup.isEmpty {
       try visitor.visitSingularStringField(value: self.backup, fieldNumber: 1)
     }
@@ -25161,6 +25460,15 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.origins.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.origins, fieldNumber: 9)
     }
+    if self.isFreezeFailed != false {
+      try visitor.visitSingularBoolField(value: self.isFreezeFailed, fieldNumber: 10)
+    }
+    if self.lacksBootFiles != false {
+      try visitor.visitSingularBoolField(value: self.lacksBootFiles, fieldNumber: 11)
+    }
+    try { if let v = self._doubtedSince {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -25174,6 +25482,9 @@ nonisolated extension WireBackupFindings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.lockDays != rhs.lockDays {return false}
     if lhs.holes != rhs.holes {return false}
     if lhs.origins != rhs.origins {return false}
+    if lhs.isFreezeFailed != rhs.isFreezeFailed {return false}
+    if lhs.lacksBootFiles != rhs.lacksBootFiles {return false}
+    if lhs._doubtedSince != rhs._doubtedSince {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -25486,7 +25797,7 @@ nonisolated extension WireWriteReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0\u{3}is_reading_due\0")
 
   fileprivate class _StorageClass {
     var _definition: WireBackupTargetDefinition? = nil
@@ -25503,6 +25814,7 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
     var _isTakenOver: Bool = false
     var _isSuspect: Bool = false
     var _isCheckDue: Bool = false
+    var _isReadingDue: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -25527,6 +25839,7 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
       _isTakenOver = source._isTakenOver
       _isSuspect = source._isSuspect
       _isCheckDue = source._isCheckDue
+      _isReadingDue = source._isReadingDue
     }
   }
 
@@ -25559,6 +25872,7 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._isTakenOver) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isSuspect) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isCheckDue) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._isReadingDue) }()
         default: break
         }
       }
@@ -25613,6 +25927,9 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
       if _storage._isCheckDue != false {
         try visitor.visitSingularBoolField(value: _storage._isCheckDue, fieldNumber: 15)
       }
+      if _storage._isReadingDue != false {
+        try visitor.visitSingularBoolField(value: _storage._isReadingDue, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -25636,6 +25953,7 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
         if _storage._isTakenOver != rhs_storage._isTakenOver {return false}
         if _storage._isSuspect != rhs_storage._isSuspect {return false}
         if _storage._isCheckDue != rhs_storage._isCheckDue {return false}
+        if _storage._isReadingDue != rhs_storage._isReadingDue {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -25830,7 +26148,7 @@ nonisolated extension WireBackupJobState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupResultState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}target\0\u{1}since\0\u{1}good\0\u{1}failure\0\u{3}failed_at\0\u{1}due\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}target\0\u{1}since\0\u{1}good\0\u{1}failure\0\u{3}failed_at\0\u{1}due\0\u{3}doubted_since\0")
 
   fileprivate class _StorageClass {
     var _machine: UInt64 = 0
@@ -25840,6 +26158,7 @@ nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobu
     var _failure: WireMessage? = nil
     var _failedAt: Int64 = 0
     var _due: [WireBackupRun] = []
+    var _doubtedSince: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -25857,6 +26176,7 @@ nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobu
       _failure = source._failure
       _failedAt = source._failedAt
       _due = source._due
+      _doubtedSince = source._doubtedSince
     }
   }
 
@@ -25882,6 +26202,7 @@ nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobu
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._failedAt) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._due) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._doubtedSince) }()
         default: break
         }
       }
@@ -25915,6 +26236,9 @@ nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._due.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._due, fieldNumber: 7)
       }
+      try { if let v = _storage._doubtedSince {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -25931,6 +26255,7 @@ nonisolated extension WireBackupResultState: SwiftProtobuf.Message, SwiftProtobu
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._failedAt != rhs_storage._failedAt {return false}
         if _storage._due != rhs_storage._due {return false}
+        if _storage._doubtedSince != rhs_storage._doubtedSince {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -30804,7 +31129,7 @@ nonisolated extension WireDisksResolved: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0\u{3}recovered_at\0\u{3}outdated_machines\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -30815,6 +31140,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
     var _overcommitPercent: Int64 = 0
     var _source: WireStorageSource? = nil
     var _lock: WireRepositoryLock? = nil
+    var _recoveredAt: UInt64? = nil
+    var _outdatedMachines: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -30833,6 +31160,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       _overcommitPercent = source._overcommitPercent
       _source = source._source
       _lock = source._lock
+      _recoveredAt = source._recoveredAt
+      _outdatedMachines = source._outdatedMachines
     }
   }
 
@@ -30859,6 +31188,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
         case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._overcommitPercent) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._source) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._lock) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._recoveredAt) }()
+        case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._outdatedMachines) }()
         default: break
         }
       }
@@ -30895,6 +31226,12 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._lock {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
       } }()
+      try { if let v = _storage._recoveredAt {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 9)
+      } }()
+      if !_storage._outdatedMachines.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._outdatedMachines, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -30912,6 +31249,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._overcommitPercent != rhs_storage._overcommitPercent {return false}
         if _storage._source != rhs_storage._source {return false}
         if _storage._lock != rhs_storage._lock {return false}
+        if _storage._recoveredAt != rhs_storage._recoveredAt {return false}
+        if _storage._outdatedMachines != rhs_storage._outdatedMachines {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -30923,7 +31262,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{4}\u{2}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{3}former_repositories\0\u{4}\u{5}former_use\0\u{3}write_records\0\u{2}V\u{3}moving\0\u{2}\u{f}export\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{4}\u{2}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}file_bytes\0\u{3}was_made_empty\0\u{3}former_repositories\0\u{4}\u{5}former_use\0\u{3}write_records\0\u{1}provenance\0\u{1}predecessor\0\u{2}T\u{3}moving\0\u{2}\u{f}export\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -30949,6 +31288,8 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _formerRepositories: [UInt64] = []
     var _formerUse: WireFormerUse? = nil
     var _writeRecords: [WireWriteRecord] = []
+    var _provenance: String = String()
+    var _predecessor: WireUuid? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -30982,6 +31323,8 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _formerRepositories = source._formerRepositories
       _formerUse = source._formerUse
       _writeRecords = source._writeRecords
+      _provenance = source._provenance
+      _predecessor = source._predecessor
     }
   }
 
@@ -31066,6 +31409,8 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 25: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._formerRepositories) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._formerUse) }()
         case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._writeRecords) }()
+        case 32: try { try decoder.decodeSingularStringField(value: &_storage._provenance) }()
+        case 33: try { try decoder.decodeSingularMessageField(value: &_storage._predecessor) }()
         case 245: try {
           var v: UInt64?
           try decoder.decodeSingularUInt64Field(value: &v)
@@ -31173,6 +31518,12 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if !_storage._writeRecords.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._writeRecords, fieldNumber: 31)
       }
+      if !_storage._provenance.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._provenance, fieldNumber: 32)
+      }
+      try { if let v = _storage._predecessor {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 33)
+      } }()
       try { if case .moving(let v)? = _storage._state {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 245)
       } }()
@@ -31211,6 +31562,8 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._formerRepositories != rhs_storage._formerRepositories {return false}
         if _storage._formerUse != rhs_storage._formerUse {return false}
         if _storage._writeRecords != rhs_storage._writeRecords {return false}
+        if _storage._provenance != rhs_storage._provenance {return false}
+        if _storage._predecessor != rhs_storage._predecessor {return false}
         return true
       }
       if !storagesAreEqual {return false}

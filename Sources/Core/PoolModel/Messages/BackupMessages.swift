@@ -1,5 +1,11 @@
 // The messages of backups, and of their targets and plans.
 extension Message {
+    /// Alert after 10 s: a guest has not frozen its file systems for the last backup, although its plan wants that.
+    package static let alertBackupFreezeFailed = Message(code: "alert-backup-freeze-failed")
+    /// Alert after 10 s: the key of a backup target is a comment, or the title of a recovery sheet.
+    package static let alertBackupKeyGuessable = Message(code: "alert-backup-key-guessable")
+    /// Alert after 10 s: a target has backups that may lack a write, or may not show one moment.
+    package static let alertBackupsDoubtful = Message(code: "alert-backups-doubtful")
     /// Alert after 10 s: a backup plan is on and selects no machine.
     package static let alertBackupPlansEmpty = Message(code: "alert-backup-plans-empty")
     /// Alert after 10 s: the last good backup of a machine is too old.
@@ -22,6 +28,9 @@ extension Message {
     package static let backupDiskHasMachine = Message(code: "backup-disk-has-machine")
     package static let backupDiskUnsupported = Message(code: "backup-disk-unsupported")
     package static let backupDiskUnusable = Message(code: "backup-disk-unusable")
+    package static let backupFreezeFailed = Message(code: "backup-freeze-failed")
+    package static let backupLedgerFull = Message(code: "backup-ledger-full")
+    package static let backupsWereRead = Message(code: "backups-were-read")
     package static let backupGivenUp = Message(code: "backup-given-up")
     package static let backupIsAmbiguous = Message(code: "backup-is-ambiguous")
     package static let backupIsComplete = Message(code: "backup-is-complete")

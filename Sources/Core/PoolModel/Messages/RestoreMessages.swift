@@ -1,5 +1,10 @@
 // The messages of restores and of restore tests.
 extension Message {
+    /// Alert at once: after `ovm pool recover`, a repository has a newer vm.cfg of a machine than the pool.
+    package static let alertDescriptionsNewer = Message(code: "alert-descriptions-newer")
+    package static let descriptionIsNewer = Message(code: "description-is-newer")
+    package static let newerDescriptionDismissed = Message(code: "newer-description-dismissed")
+    package static let waitingForDescriptions = Message(code: "waiting-for-descriptions")
     /// Alert at once: the last restore test has failed for a machine that a plan tests.
     package static let alertRestoreTestFailed = Message(code: "alert-restore-test-failed")
     package static let backupAttached = Message(code: "backup-attached")

@@ -28,7 +28,7 @@ package struct AlertCauses {
         let roots = AlertRoots(state, at: time)
         let others = [
             Self.failedRestoreTests(roots), room(lackOfRoom, roots), failedReboot, webCertificate, authority(ending: authorityEnd), secrets,
-            clock, state.addressFinding,
+            clock, state.addressFinding, NewerDescriptions.finding(state),
         ]
         let parts: [[AlertFinding]] = [
             roots.servers.findings, roots.storage.findings, LeaseTroubles(roots, at: time).findings,

@@ -28,7 +28,7 @@ package struct BackupAgenda {
     package func jobs() -> [BackupCommand] {
         let (table, review) = (state.backups, BackupReview(state))
         var running = table.jobs.filter { $0.server != nil }
-        let backups = table.jobs.filter { !$0.work.isExclusive && $0.work.disk == nil }
+        let backups = table.jobs.filter { $0.work.machine != nil || $0.work.run != nil }
         var begun: [(work: BackupWork, target: BackupName)] = []
         for result in table.allResults.filter({ !$0.due.isEmpty }).sorted(by: { $0.since < $1.since }) {
             guard let due = result.due.first(where: { $0.failures == 0 || hasPassed(BackupLimits.retryPause, since: result.failedAt) }),
@@ -54,7 +54,9 @@ package struct BackupAgenda {
             if target.isExpiryDue, target.checkFailure.isEmpty, !target.isCheckDue, target.mayExpire,
                 isIdle || target.expiredAt > .zero && hasPassed(Self.longestExpiryPause, since: target.expiredAt)
             {
-                begun.append((.expire, target.name))
+                // The retention keeps the newest verified backup, so it deletes more after the reading.
+                let isBeingRead: Bool = table.jobs.contains { $0.target == target.name && $0.work == .verify }
+                if !isBeingRead { begun.append((target.isReadingDue ? .verify : .expire, target.name)) }
             } else if target.isCheckDue || hasPassed(target.checkInterval, since: target.checkedAt) {
                 begun.append((.check(readsAll: false), target.name))
             }

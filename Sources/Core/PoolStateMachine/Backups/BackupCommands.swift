@@ -20,12 +20,12 @@ enum BackupCommands {
             let plan = try state.backups.plan(name).definition
             let machines = state.machinesToBackUp().filter(plan.selects).map(\.id)
             if let former = try state.backups.run(name, at: minute, machines, &state.context) { RunReports.send(former, of: name, &state) }
-        case .backUp(let reference, let target, let freezes):
+        case .backUp(let reference, let target, let freezes, let readsAll):
             let machine = try state.machines.existing(try state.machines.number(of: reference))
             let own = state.backups.targetsInOrder.first { $0.writeObstacle == nil }?.name ?? state.backups.targets.keys.min()
             guard let name = target ?? state.backups.plans(of: machine).first?.definition.targets.first ?? own
             else { throw Refused(.backupConflict, .noBackupTarget) }
-            return try begin(.backUp(machine.id, run: nil, freezes: freezes), at: name, owners: nil, &state)
+            return try begin(.backUp(machine.id, run: nil, freezes: freezes, readsAll: readsAll), at: name, owners: nil, &state)
         case .begin(.check(let readsAll), let target):
             // A quarter of the data may lack the damage. Its check would end the alert, and let the retention go on.
             let known = try state.backups.target(target)
@@ -87,7 +87,7 @@ enum BackupCommands {
             switch work {
             case .backUp, .saveDisk, .savePool: .backUp
             case .expire, .forget: .deleteBackups
-            case .check: .checkBackups
+            case .check, .verify: .checkBackups
             }
         let subject: String? = machine?.name.text ?? work.disk.flatMap { state.volumes[$0]?.name.text }
         let name = subject ?? (work.run == nil && owners == nil ? target.text : state.pool?.name ?? "")
@@ -148,6 +148,7 @@ enum BackupCommands {
         job.silentSince = server.isReachable ? nil : job.silentSince ?? state.poolTime
         if let since = job.silentSince {
             if case .check = job.work, !job.isWriting { return endAttempt(of: job, &state) }
+            if job.work == .verify { return endAttempt(of: job, &state) }
             if since + BackupLimits.silence <= state.poolTime {
                 if job.work.isExclusive { return endAttempt(of: job, &state) }
                 job.isAbandoned = true
@@ -228,7 +229,10 @@ enum BackupCommands {
             let cause = message(after: job.work, findings.backup ?? BackupFindings())
             let skipped = machine.map { SkippedDisks(of: $0, in: PoolView(state, seenBy: .everything)).devices } ?? []
             let skips: Message = skipped.isEmpty ? .empty : .backupSkipsDisks(devices: skipped)
-            state.context.endTask(job.id, .done, cause: Message.sequence([cause, skips, machine?.omissionOfBackup ?? .empty]).bounded)
+            let unfrozen: Message = findings.backup?.hasFailedFreeze == true ? .backupFreezeFailed : .empty
+            let lacksFiles: Bool = findings.backup?.lacksBootFiles == true || !state.provesBackups
+            let omission: Message = lacksFiles ? machine?.omissionOfBackup ?? .empty : .empty
+            state.context.endTask(job.id, .done, cause: Message.sequence([cause, unfrozen, skips, omission]).bounded)
             if job.work == .expire, let count = findings.backup?.deleted, count > 0 {
                 state.context.note(.backupTarget, job.target.text, .backupDeleted, .backupsHaveExpired(count: count, name: job.target))
             }
@@ -243,6 +247,7 @@ enum BackupCommands {
         switch work {
         case .backUp, .saveDisk, .savePool:
             .backupIsComplete(backup: found.backup.prefix(8), read: found.read, added: found.added, reading: found.reading)
+        case .verify: .backupsWereRead
         case .expire, .forget: .backupsAreDeleted(count: found.deleted)
         case .check(let readsAll): .backupTargetIsSound(all: readsAll)
         }
@@ -250,7 +255,7 @@ enum BackupCommands {
 }
 
 extension VirtualMachine {
-    /// Names the files that the machine needs and its backup lacks. A restore must not write to the server's own folders.
+    /// Names the boot files of the machine, for a backup that lacks them.
     fileprivate var omissionOfBackup: Message {
         do throws(DomainConfigurationError) {
             let files = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings.ownBootFiles

@@ -13,6 +13,9 @@ package struct BackupStanding: Hashable, Sendable {
 }
 
 extension PoolState {
+    /// Whether all agents know the findings and the contents of backups that data format 2 has added.
+    package var provesBackups: Bool { context.decides(by: .backupsAreProved) }
+
     /// The visible machines that plans can select, in no order.
     func machinesToBackUp(seenBy visibility: Visibility = .everything) -> [VirtualMachine] {
         machines.stored.filter(visibility.sees).map(\.machine).filter { !restores.isTemporary($0.id) }
@@ -52,7 +55,30 @@ extension PoolState {
         // Only the run of a plan can end these two.
         let isPlanned = backups.plans.values.contains { $0.definition.targets.contains(target.name) }
         let ofPlans = isPlanned ? [target.expiryFailure, backups.result(of: nil, at: target.name)?.failure ?? .empty] : []
-        return ([target.checkFailure] + ofPlans).first { !$0.isEmpty }
+        let isFull: Bool = target.ledger.records.count >= BackupLedger.limit
+        let ofLimit: Message = isFull ? .backupLedgerFull(name: target.name, limit: BackupLedger.limit) : .empty
+        return ([target.checkFailure] + ofPlans + [ofLimit]).first { !$0.isEmpty }
+    }
+
+    /// It lasts as long as the doubtful backups do.
+    private var doubtsFinding: AlertFinding? {
+        let awaited: Set<BackupName> = Set(backups.allResults.filter { $0.doubtedSince != nil }.map(\.target))
+        let hit: [BackupTarget] = backups.targetsInOrder.filter { $0.doubtfulCount > 0 || awaited.contains($0.name) }
+        guard !hit.isEmpty else { return nil }
+        let count: Int = hit.reduce(0) { $0 + max(1, $1.doubtfulCount) }
+        return AlertFinding("backup-tracking", .warning, .alertBackupsDoubtful(targets: hit.map(\.name)), extent: count, hold: .seconds(10))
+    }
+
+    private var guessableKeyFindings: [AlertFinding?] {
+        backups.targetsInOrder.filter(\.access.hasGuessableKey).map { target in
+            AlertFinding(
+                "backup-key/\(target.name.text.suffix(50))", .warning, .alertBackupKeyGuessable(name: target.name),
+                object: AlertObject(.target, target.name.text), hold: .seconds(10))
+        }
+    }
+
+    private func hasFailedFreeze(_ standing: BackupStanding) -> Bool {
+        standing.result?.good?.hasFailedFreeze == true && standing.plans.contains { backups.plans[$0]?.definition.freezes == true }
     }
 
     /// No backup of such a plan can become too old, so no other alert would show a wrong tag.
@@ -79,9 +105,9 @@ extension PoolState {
         }
         let ofMachines = [
             finding("backups", \.isOverdue) { .alertBackupsOld(count: $0, vms: $1) },
-            finding("backup-tracking", { $0.result?.good?.reading == .trackingWrong }) {
-                .alertBackupTracking(count: $0, vms: $1)
-            },
+            doubtsFinding
+                ?? finding("backup-tracking", { $0.result?.good?.reading == .trackingWrong }) { .alertBackupTracking(count: $0, vms: $1) },
+            finding("backup-freeze", hasFailedFreeze) { .alertBackupFreezeFailed(count: $0, vms: $1) },
         ]
         let ofTargets = backups.targetsInOrder.map { target -> AlertFinding? in
             guard let cause = fault(of: target) else { return nil }
@@ -90,7 +116,7 @@ extension PoolState {
                 "backup-target/\(target.name.text.suffix(50))", .warning, message, object: AlertObject(.target, target.name.text),
                 hold: .seconds(10))
         }
-        return (ofMachines + ofTargets + [emptyPlansFinding]).compactMap(\.self)
+        return (ofMachines + ofTargets + guessableKeyFindings + [emptyPlansFinding]).compactMap(\.self)
     }
 }
 
@@ -121,6 +147,13 @@ extension PoolView {
     package func backupTasks(at target: BackupName) -> [TaskID] { state.backups.jobs.filter { $0.target == target }.map(\.id) }
 
     package func record(of backup: String, at target: BackupName) -> BackupLedger.Record? { state.backups.targets[target]?.ledger[backup] }
+
+    package var provesBackups: Bool { state.provesBackups }
+
+    /// See `BackupResult.doubtedSince`.
+    package func doubtedSince(_ machine: VirtualMachineID, at target: BackupName) -> PoolTime? {
+        state.backups.result(of: machine, at: target)?.doubtedSince
+    }
 
     package func isBeingDeleted(backup: String) -> Bool {
         state.backups.jobs.contains { if case .forget(let backups) = $0.work { backups.contains(backup) } else { false } }

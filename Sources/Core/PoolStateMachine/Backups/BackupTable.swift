@@ -240,6 +240,13 @@ package struct BackupTable: Hashable, Sendable {
         results[machine] = nil
     }
 
+    /// The backups at all targets have trusted the same record of writes.
+    private mutating func doubt(_ machine: VirtualMachineID?, since time: PoolTime) {
+        for result in results(of: machine) where result.since > time {
+            changeResult(of: machine, at: result.target, time) { $0.doubtedSince = min($0.doubtedSince ?? time, time) }
+        }
+    }
+
     private mutating func changeResults(_ change: (inout [BackupResult]) -> Void) {
         results = results.compactMapValues { former in
             var list = former
@@ -295,14 +302,19 @@ package struct BackupTable: Hashable, Sendable {
         let lasting: Message = shown.contains { $0.code == failure.code } ? .empty : failure
         switch job.work {
         case .backUp, .saveDisk, .savePool:
-            if good != nil, job.work.run != nil { target.isExpiryDue = true }
+            if good != nil, job.work.run != nil {
+                target.isExpiryDue = true
+                target.isReadingDue = context.decides(by: .backupsAreProved)
+            }
             if let good { target.ledger.add(BackupKey(of: good.backup), at: context.index) }
             guard hasSubject, job.work.disk == nil else { break }
+            if let since = good?.doubtedSince { doubt(job.work.machine, since: since) }
             let formerDue = self.result(of: job.work.machine, at: job.target)?.due.count ?? 0
             changeResult(of: job.work.machine, at: job.target, time) { $0.record(good, failure, of: job.work.run, at: time) }
             guard let plan = job.work.run?.plan, self.result(of: job.work.machine, at: job.target)?.due.count != formerDue else { break }
             plans[plan]?.tally?.waiting -= 1
             if good != nil { plans[plan]?.tally?.good += 1 }
+        case .verify: target.isReadingDue = false
         case .expire:
             target.isExpiryDue = false
             target.expiredAt = time
@@ -334,6 +346,7 @@ extension BackupResult {
             good = findings
             since = time
             failure = .empty
+            doubtedSince = nil
         }
         if !cause.isEmpty { (failure, failedAt) = (cause, time) }
         guard let position = due.firstIndex(where: { $0.run == run }) else { return }

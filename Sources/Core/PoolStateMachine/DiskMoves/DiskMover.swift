@@ -177,6 +177,7 @@ private struct DiskSwitch {
             new.group = old.group
             new.madeWith = old.madeWith
             new.formerUse = old.formerUse
+            if state.context.decides(by: .volumeKnowsItsPast) { new.predecessor = old.lineage }
             var left = [old.repository]
             for id in old.formerRepositories where id != new.repository { left.append(id) }
             new.formerRepositories = Array(left.prefix(Self.mostFormerRepositories))

@@ -53,6 +53,8 @@ struct ApplyContext: Sendable {
     /// The account that gave the command. Nil for root and for the pool's own agents.
     var account: AccountID? { if case .operator(_, let account, _) = principal { account } else { nil } }
     var proposedAt: PoolTime { present.proposedAt }
+    /// The beginning of a lifetime that the entry sets. A clock that is behind must not shorten it.
+    var startOfLife: PoolTime { decides(by: .lifetimeCountsFromPoolTime) ? time : proposedAt }
     /// The server that has received the command from a client.
     var receiver: ServerID? { present.request?.member }
 

@@ -1,5 +1,5 @@
 import Placement
-import PoolModel
+package import PoolModel
 
 /// Checks what a server has found behind the paths of a machine's disks.
 ///
@@ -51,6 +51,13 @@ struct ClaimReview {
     }
 
     private func checkOthers(_ claim: DiskClaim, _ access: DiskAccess, _ machine: VirtualMachine, _ server: ServerID) throws(Refused) {
+        guard let other = otherUser(of: claim, access, machine, server) else { return }
+        let user: VirtualMachineName? = state.visibility(beside: machine).sees(other) ? other.name : nil
+        throw Refused(.volumeInUse, .diskUsedUnderOtherPath(user: user, path: claim.path))
+    }
+
+    /// Another machine whose present use of the disk excludes this access.
+    func otherUser(of claim: DiskClaim, _ access: DiskAccess, _ machine: VirtualMachine, _ server: ServerID) -> VirtualMachine? {
         let named = claim.files.flatMap { state.machines.conflicting(with: MachineDisk($0, access)) }
         let resolved = state.diskClaims.machines(near: claim.parts).filter { id in
             let isOnOneServer = state.machines[id]?.diskServers.first == server
@@ -59,9 +66,18 @@ struct ClaimReview {
             }
         }
         let others = (named + resolved).lazy.compactMap { state.machines[$0] }
-        guard let other = others.first(where: { $0.id != machine.id && $0.isUsingDisks }) else { return }
-        let isSeen = state.visibility(beside: machine).sees(other)
-        let user = isSeen ? other.name : nil
-        throw Refused(.volumeInUse, .diskUsedUnderOtherPath(user: user, path: claim.path))
+        return others.first { $0.id != machine.id && $0.isUsingDisks }
+    }
+}
+
+extension PoolState {
+    /// Names another machine that may write to a disk which a backup reads, under any path.
+    ///
+    /// - Parameter claim: the disk as this server has resolved it.
+    package func writer(to claim: DiskClaim, of machine: VirtualMachine, on server: ServerID) -> Message? {
+        ClaimReview(self).otherUser(of: claim, .read, machine, server).map { other in
+            let user: VirtualMachineName? = visibility(beside: machine).sees(other) ? other.name : nil
+            return .backupDiskHasWriter(user: user, path: claim.path, suspended: other.placement == nil)
+        }
     }
 }

@@ -15,6 +15,7 @@ struct OperationReview {
     func start(_ id: VirtualMachineID) throws(Refused) -> MachineStep {
         let machine = try machine(id, for: .start)
         if case .master = principal { return try startAutomatically(machine) }
+        try requirePresentConfiguration(of: machine)
         try state.checkQuota(of: machine, needing: machine.requirements)
         let (server, decision) = try choice(for: machine, .start)
         return machine.start(
@@ -23,6 +24,7 @@ struct OperationReview {
 
     func resume(_ id: VirtualMachineID) throws(Refused) -> MachineStep {
         let machine = try machine(id, for: .resume)
+        try requirePresentConfiguration(of: machine)
         try state.checkQuota(of: machine, needing: machine.requirements)
         let (server, decision) = try choice(for: machine, .resume)
         return machine.start(
@@ -72,9 +74,13 @@ struct OperationReview {
         try machine(id, for: .resetStatus).resetStatus(state.directory)
     }
 
+    private func requirePresentConfiguration(of machine: VirtualMachine) throws(Refused) {
+        if let obstacle = NewerDescriptions.obstacle(to: machine, state) { throw Refused(.machineStateForbids, obstacle) }
+    }
+
     /// Starts a machine in the name of the master. Only machines that wait for that come here (`Authorisation`).
     private func startAutomatically(_ machine: VirtualMachine) throws(Refused) -> MachineStep {
-        if let obstacle = state.placer.obstacleAfterRecovery { throw Refused(.noServerFits, obstacle) }
+        if let obstacle = state.placer.obstacleAfterRecovery(to: machine) { throw Refused(.noServerFits, obstacle) }
         let (decision, outlook) = state.placer.decideAutomatically(machine, [:])
         guard outlook != .busy else {
             throw Refused(.noServerFits, .serversBusyStarting(vm: machine.name))

@@ -99,7 +99,7 @@ enum Authorisation {
             account.map { reference == .numbered($0.id) || reference == .named($0.name) } ?? false ? .itself : .administer
         case .machine(_, .snapshot(.advance)): nil
         case .volume(_, .adoptFile): .administer
-        case .backup(.backUp(_, nil, _)), .backup(.forget(_, _, .some)): .own
+        case .backup(.backUp(_, nil, _, _)), .backup(.forget(_, _, .some)): .own
         case .backup(.begin(.check, _)), .backup(.begin(.saveDisk, _)): .administer
         case .backup(.begin): nil
         case .backup(.report), .backup(.wrote): nil
@@ -119,7 +119,7 @@ enum Authorisation {
         case .maintain(.advance), .maintain(.giveUp), .maintain(.report): nil
         case .addRepository(let definition) where definition.source != nil: .administer
         case .repository(_, .source): .administer
-        case .repository(_, .lock), .repository(_, .unlock): nil
+        case .repository(_, .lock), .repository(_, .unlock), .repository(_, .compared): nil
         case .server, .addRepository, .repository: .manage
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
@@ -137,7 +137,7 @@ enum Authorisation {
         case .alerts(.report), .alerts(.delivered): return true
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
-        case .backup(.report): return true
+        case .backup(.report), .repository(_, .compared): return true
         case .backup(.wrote(_, _, let turn, _)): return turn.server == server
         case .repository(_, .lock(let named, _)), .repository(_, .unlock(let named, _)): return named == server
         case .addressReported(let report): return report.server == server

@@ -24,7 +24,7 @@ struct OwnershipReview {
                 throw Refused.notAllowed(principal, without: .manager)
             }
             try check(request, reach, account)
-        case .backup(.backUp(let machine, _, _)):
+        case .backup(.backUp(let machine, _, _, _)):
             guard let found = state.machine(machine), reach.visibility.sees(found) else { throw Refused.notFound(machine) }
             guard reach.own.sees(found) else { throw Refused.notOwner(of: PoolObjectKind.machine, principal) }
         case .backup(.forget(_, _, let owners?)):

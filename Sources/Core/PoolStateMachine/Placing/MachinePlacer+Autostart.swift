@@ -18,13 +18,14 @@ extension MachinePlacer {
 
     /// - Parameter planned: further starts that the caller will propose, by server.
     func outlook(ofStarting machine: VirtualMachine, planned: [ServerID: Int] = [:]) -> StartOutlook {
-        obstacleAfterRecovery == nil ? decideAutomatically(machine, planned).outlook : .impossible
+        obstacleAfterRecovery(to: machine) == nil ? decideAutomatically(machine, planned).outlook : .impossible
     }
 
     /// The reason why a recovered pool starts nothing by itself. Its log may lack the entries that moved a machine (hazard B21).
-    var obstacleAfterRecovery: Message? {
+    func obstacleAfterRecovery(to machine: VirtualMachine) -> Message? {
         let names = state.servers.values.filter(\.mayRunFormerPool).map(\.name)
         return names.min().map { Message.waitingAfterRecovery(server: $0) }
+            ?? NewerDescriptions.obstacle(toAutomaticStartOf: machine, state)
     }
 
     /// The reason why a machine is off although it should run, in one or two sentences. Nil for every other machine.
@@ -33,7 +34,7 @@ extension MachinePlacer {
     func blockedReason(toStarting machine: VirtualMachine, seenBy visibility: Visibility = .everything) -> Message? {
         guard let awaited = machine.awaitedStart, machine.placement == nil else { return nil }
         if let defect = defect(ofDisksOf: machine) { return defect }
-        if let obstacle = obstacleAfterRecovery { return obstacle }
+        if let obstacle = obstacleAfterRecovery(to: machine) { return obstacle }
         let (decision, outlook) = decideAutomatically(machine, [:])
         switch outlook {
         case .impossible:

@@ -10,6 +10,7 @@ enum RestoreCommands {
             let machine = try idleMachine(reference, for: .change(MachineChange(configuration: change)), state)
             let plan = try review(change, volumes, of: machine, state)
             return try begin(.restoreBackup, .replace(change, keepsDisks: keepsDisks), plan, for: machine, &state)
+        case .despiteLock(let reference, let command): return try carryOut(command, despiteLockOf: reference, &state)
         case .attach(let reference, let change, let volume):
             let machine = try idleMachine(reference, for: .changeDevice(change), state)
             let plan = try review(change, volume, of: machine, state)
@@ -77,6 +78,24 @@ enum RestoreCommands {
     }
 
     // MARK: Disks for a machine that exists
+
+    private static func carryOut(_ command: PoolCommand, despiteLockOf reference: MachineReference, _ state: inout PoolState)
+        throws(Refused) -> CommandResult
+    {
+        switch command {
+        case .machine(reference, .change), .machine(reference, .guest), .restore(.replace(reference, _, _, keepsDisks: true)): break
+        default: throw Refused(.invalidValue, .restoreRequestInvalid)
+        }
+        let principal: Principal = state.context.principal
+        // A refusal must leave no event of the unlocking.
+        var next: PoolState = state
+        _ = try next.perform(.machine(reference, .lock(isOn: false)), as: principal)
+        try next.restores.requireUndisturbed(by: command, next.machines)
+        let result: CommandResult = try next.perform(command, as: principal)
+        _ = try next.perform(.machine(reference, .lock(isOn: true)), as: principal)
+        state = next
+        return result
+    }
 
     /// - Parameter request: the request that the job will make when its disks are complete.
     private static func idleMachine(_ reference: MachineReference, for request: MachineRequest, _ state: PoolState) throws(Refused)
@@ -188,13 +207,13 @@ extension RestoreProbe {
 }
 
 extension RestoreCommand {
-    /// The ordinary commands whose permissions a user needs for this one. The parts of `create` are checked when they are carried out.
+    /// The ordinary commands whose permissions a user needs for this one. Inner commands are checked when they are carried out.
     var implied: [PoolCommand] {
         switch self {
         case .replace(let machine, let change, _, _): [.machine(machine, .change(MachineChange(configuration: change)))]
         case .attach(let machine, let change, _): [.machine(machine, .changeDevice(change))]
         case .test(let machine, let definition, _): [.machine(machine, .start), .createMachine(definition)]
-        case .create, .reportTest, .failTest: []
+        case .create, .despiteLock, .reportTest, .failTest: []
         }
     }
 }

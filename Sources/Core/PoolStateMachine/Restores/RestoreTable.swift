@@ -59,6 +59,17 @@ extension PoolView {
     /// The restores whose tasks the reader sees, by number.
     package var restoreJobs: [RestoreJob] { state.restores.jobs.filter { task($0.id) != nil } }
 
+    /// The pool as it would be after these commands. This is for a dry run.
+    package func after(_ commands: [PoolCommand], by principal: Principal) -> PoolView {
+        var next: PoolState = state
+        for command in commands {
+            _ = next.apply(PoolEntry(command: command, principal: principal, proposedAt: poolTime), at: next.appliedIndex.next)
+        }
+        return PoolView(next, seenBy: visibility)
+    }
+
+    package func restoringTask(from target: BackupName) -> TaskID? { state.restoringTask(from: target) }
+
     /// The last restore test of each machine that the reader sees, by the machine's number.
     package var restoreTests: [RestoreTestResult] {
         state.restores.tests.values.filter { machine($0.machine) != nil }.sorted { $0.machine < $1.machine }

@@ -10,7 +10,7 @@ enum SnapshotKeeper {
         case .rollBack(let definition): return begin(try SnapshotReview(state, machine).plan(definition), machine, &state)
         case .setExpiry(let name, let seconds):
             var snapshot = try existing(name, of: machine, state)
-            snapshot.expiresAt = try SnapshotReview.expiry(after: seconds, from: state.context.proposedAt)
+            snapshot.expiresAt = try SnapshotReview.expiry(after: seconds, from: state.context.startOfLife)
             state.storage.store(snapshot)
             state.machines.touch(id, at: state.appliedIndex)
             state.context.note(machine, .snapshotChanged, .snapshotExpirySet(vm: machine.name, snapshot: name, seconds: seconds))

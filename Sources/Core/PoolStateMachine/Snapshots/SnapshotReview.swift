@@ -102,7 +102,7 @@ struct SnapshotReview {
         }
         var snapshot = MachineSnapshot(
             id: SnapshotID(state.appliedIndex.number), machine: machine.id, name: definition.name, configuration: machine.configuration,
-            requirements: machine.requirements, createdAt: state.context.proposedAt)
+            requirements: machine.requirements, createdAt: state.context.startOfLife)
         snapshot.description = definition.description
         snapshot.expiresAt = try Self.expiry(after: definition.lifetimeSeconds, from: snapshot.createdAt)
         let isWithinShare =

@@ -125,6 +125,8 @@ extension PoolStorage {
             var volume = planned.volume
             if volume.kind == .disk { volume.madeWith = machine }
             if case .empty = planned.origin { volume.wasMadeEmpty = true }
+            if context.decides(by: .volumeKnowsItsPast) { volume.provenance = planned.origin.provenance }
+            volume.predecessor = planned.origin.lineage
             insert(volume)
             context.note(volume, .volumeCreated, .volumeBeingCreated(kind: volume.kind, volume: volume.name, size: volume.size))
         }
@@ -173,6 +175,7 @@ extension PoolStorage {
             var adopted = volume
             adopted.state = .making(context.newTask)
             adopted.wasMadeEmpty = false
+            if context.decides(by: .volumeKnowsItsPast) { adopted.provenance = .adoption }
             store(adopted, at: context.index)
             return beginJob(
                 .createVolume, about: .volume(volume.id), named: volume.name.text, volume.owners,

@@ -40,6 +40,7 @@ struct AgentProcess {
     /// The web UI; nil if the program was built without it.
     let pages: (any PageSource)?
     private let log = Logger(label: "ovm.agent")
+    private let poolClock: PoolClock = PoolClock(correcting: SystemClock())
     private let crashes: CrashRecord
     private let watch: LoopWatch
     private let store = MetricStore(
@@ -153,8 +154,8 @@ struct AgentProcess {
         let writes = WriteRecording(volumes) { [log] in log.warning("\($0)") }
         let backups = BackupService(
             on: ServerID(configuration.server), store: restic,
-            captures: volumes, writes: writes,
-            clock: SystemClock(), log: Logger(label: "ovm.backups"))
+            captures: volumes, volumes: volumes, writes: writes,
+            clock: poolClock, log: Logger(label: "ovm.backups"))
         let loop = try await makeLoop(
             configuration, storage, stored, hypervisor, network, renewal, volumes, backups, writes, checks, power, loops.next())
         await backups.connect(to: loop)
@@ -174,7 +175,7 @@ struct AgentProcess {
         let query = try NetworkAddress.required(configuration.apiAddress)
         let archive = PoolReplay(past: storage, decoder: WireStateSnapshotCoding())
         let alerts = AlertDuty(
-            on: ServerID(configuration.server), pool: loop, clock: SystemClock(), directory: directory, log: Logger(label: "ovm.alerts")
+            on: ServerID(configuration.server), pool: loop, clock: poolClock, directory: directory, log: Logger(label: "ovm.alerts")
         ) { (server: PoolTime(endOf: certificates.certificate), authority: PoolTime(endOf: certificates.authority.certificate)) }
         let addresses = AgentNetworks.addresses(configuration, queryHost: query.host)
         let server = APIListener(
@@ -183,14 +184,14 @@ struct AgentProcess {
                 requestsPerSecond: configuration.requestsPerSecond ?? APILimits.requestsPerSecond,
                 generation: configuration.poolGeneration), gateway: loop,
             archive: archive,
-            clock: SystemClock(), logger: Logger(label: "ovm.query"), audit: Logger(label: "ovm.audit"),
+            clock: poolClock, logger: Logger(label: "ovm.query"), audit: Logger(label: "ovm.audit"),
             monitoring: APIMonitoring(
                 factory: store, sources: [ProcessFigures(), loop, storage, network, renewal, store],
                 usage: { () async throws(HypervisorError) in try await hypervisor.usage() }, history: history,
                 members: MemberQueries(pool: configuration.pool, directory: directory), networks: networks?.host, addresses: addresses),
             review: .ofAllHypervisors, consoles: consoles, volumes: volumes,
             signOn: IdentityProvider(
-                file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
+                file: directory.signOnFile, clock: poolClock, group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
             alerts: alerts, backups: backups, pages: pages, rehearsals: RehearsalProcess(),
             forwarding: MemberForwarder(pool: configuration.pool), crashes: crashes, esxi: ESXiReader())
@@ -198,7 +199,7 @@ struct AgentProcess {
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let restoreTests = RestoreTester(
             on: ServerID(configuration.server), pool: loop, archive: archive, backups: backups, consoles: machines, guests: volumes,
-            clock: SystemClock(), review: .ofAllHypervisors)
+            clock: poolClock, review: .ofAllHypervisors)
         let address = AddressKeeper(
             on: ServerID(configuration.server), host: addresses, listener: server, log: Logger(label: "ovm.networks"))
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
@@ -227,7 +228,7 @@ struct AgentProcess {
 
     private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort) async {
         await history.keepRecording(
-            clock: SystemClock(), usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
+            clock: poolClock, usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
             report: { cause in log.error("The agent cannot record the usage statistics. \(cause)") })
     }
 
@@ -360,6 +361,7 @@ struct AgentProcess {
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,
             stateSnapshots: WireStateSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks,
             holder: leases.makeHolder(), slots: leases.slots)
+        ports.poolClock = poolClock
         ports.power = power
         ports.backups = backups
         ports.writes = writes

@@ -48,7 +48,9 @@ package struct BackupDocument: APIObject {
             Field(
                 "consistency", .words(["crash-consistent", "frozen", "powered-off"]),
                 "The state of the guest's file systems. Absent for a pool or a disk."),
-            Field("state", .words(["verified", "unverified", "damaged"]), "The last finding of a check, a restore or a restore test."),
+            Field(
+                "state", .words(["verified", "unverified", "damaged", "doubtful"]),
+                "The last finding about its data. A `doubtful` backup can be read, but may lack a write or may not show one moment."),
             Field("verifiedAt", .time, "The time at which the pool had read all of its data. Absent unless it is `verified`."),
             Field("disks", "The disks."),
         ])
@@ -91,12 +93,14 @@ package struct BackupListDocument: PagedDocument {
 package struct BackUpMachineRequest: APIObject {
     package var target: String?
     package var freeze: Bool?
+    package var readAll: Bool?
 
     package static let schema = SchemaNotes(
         "BackUpMachine", "A backup outside all plans.",
         [
             Field("target", .backupName, "For administrators. Default: the target of the machine's first plan, or the pool's first one."),
             Field("freeze", "Whether `qemu-ga` is asked to freeze the guest's file systems. Default: false."),
+            Field("readAll", "Whether all data is read, and compared with the last backup. Default: false, which reads the changes."),
         ])
 
     package init() {}

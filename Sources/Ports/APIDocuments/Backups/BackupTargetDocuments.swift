@@ -121,6 +121,7 @@ package struct AddBackupTargetRequest: APIObject {
 package struct ChangeBackupTargetRequest: APIObject {
     package var address: String?
     package var key: String?
+    package var newKey: String?
     package var readOnly: Bool?
     package var takeOver: Bool?
     package var accessKeyID: String?
@@ -142,6 +143,7 @@ package struct ChangeBackupTargetRequest: APIObject {
                 "`/FOLDER`, `nfs://HOST/EXPORT`, `smb://HOST/SHARE`, `sftp://USER@HOST[:PORT]/FOLDER` or `s3:https://HOST[:PORT]/BUCKET[/FOLDER]`."
             ),
             Field("key", "Another key that opens the backups."),
+            Field("newKey", "Becomes the key of the target, and the present key stops working. Store it first. Give no other field."),
             Field("readOnly", "Whether the pool only lists and restores. Otherwise it must own the target."),
             Field("takeOver", "Whether the pool becomes the owner in place of another pool, whose backups there then stop."),
             Field("accessKeyID", "For S3: the access key."),

@@ -205,8 +205,11 @@ package struct RestoredObjectDocument: APIObject {
                 "The kind of the object."),
             Field("name", "Its name."),
             Field(
-                "status", .words(["restored", "new", "present", "left-out", "failed"]),
-                "`new` in a dry run; `present` if this pool has it already; `left-out` if the target has nothing to restore it from."),
+                "status", .words(["restored", "new", "present", "left-out", "failed", "deleted", "unfinished"]),
+                """
+                `new` in a dry run; `present` if this pool has it already; `left-out` if the target has nothing to restore it from. The \
+                remains of a failed restore come first, and once more later: as `deleted`, or as `unfinished` in a dry run.
+                """),
             Field("savedAt", "The time of a machine's backup; absent for other objects, and for a machine that is `present`."),
             Field("notes", "The cause of a failure, or the differences from the original, in sentences."),
             Field("task", "The task that restores its disks; absent if there is none."),

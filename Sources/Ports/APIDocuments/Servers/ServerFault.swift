@@ -23,6 +23,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case bridgeWithoutPort = "bridge-without-port"
     case dhcpFails = "dhcp-fails"
     case clockNotSynchronised = "clock-not-synchronised"
+    case clockWrong = "clock-wrong"
     case clockUnreadable = "clock-unreadable"
     case portUnavailable = "port-unavailable"
     case agentSilent = "agent-silent"
@@ -44,7 +45,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .domain0MemoryNotFixed: .domain0Memory
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .dhcpFails: .dhcp
-        case .clockNotSynchronised, .clockUnreadable: .clock
+        case .clockNotSynchronised, .clockWrong, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
         case .backupToolsFail: .backupTools
@@ -65,6 +66,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
         case .dhcpFails: "The server does not answer DHCP in a network, so guests that boot there get no address."
         case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
+        case .clockWrong: "The clock differs from that of another server by more than 30 seconds."
         case .clockUnreadable: "The state of the clock cannot be read."
         case .portUnavailable: "The agent cannot listen on one of its ports."
         case .agentSilent: "The agent does not answer on one of its ports."
@@ -106,7 +108,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Run `ifup xenbr0`, with the name of your bridge. The line `auto xenbr0` in /etc/network/interfaces does that at each boot. See \
             "Make a bridge" in /usr/share/doc/ovm/docs/first-steps/install.md.
             """
-        case .clockNotSynchronised:
+        case .clockNotSynchronised, .clockWrong:
             """
             If the server has no NTP client, run `apt-get install systemd-timesyncd`. Run `timedatectl set-ntp true`, and check that the \
             server reaches a time server.

@@ -12,6 +12,27 @@ enum BackupWords {
         for the cause in the status of the backups[: `ovm backup status`].
         """,
         .alertBackupTargetFails: "The backup target \"{name}\" has a fault. {cause}",
+        .alertBackupFreezeFailed: """
+        {count>1?These guests have not frozen their|This guest has not frozen its} file systems for the last backup: {vms}. Such a \
+        backup shows the disks as after a power cut. => Install qemu-ga in the guest and set `guest_agent = 1`, or let the plan not \
+        freeze. The alert ends with the next backup that is frozen.
+        """,
+        .alertBackupKeyGuessable: """
+        Others can guess the key of backup target "{name}", because it is a comment or the title of a recovery sheet. => Give the \
+        target a new key[: `ovm backup target rekey {name} --sheet FILE`].
+        """,
+        .alertBackupsDoubtful: """
+        Some backups at {targets:quoted:and} may lack a write, or may not show one moment. The list calls them doubtful. => Make sure that \
+        each of their machines has a later backup[ (`ovm backup ls`)]. The alert ends when they have expired, or when you have deleted them.
+        """,
+        .backupFreezeFailed: """
+        The guest has not frozen its file systems, so the backup shows the disks as after a power cut. Check qemu-ga in the guest.
+        """,
+        .backupLedgerFull: """
+        Backup target "{name}" has {limit} backups or more. The pool would not notice the loss of the oldest ones. => Delete backups, \
+        or send some plans to another target.
+        """,
+        .backupsWereRead: "The server has read the new data of the plans' backups, and has found no fault.",
         .alertBackupTracking: """
         The storage has not shown all changes of {count>1?these machines|this machine}: {vms}. The newest backup \
         has read all data and is good, but earlier backups may lack changes. => Report this as a bug in ovm. The alert ends with the next \

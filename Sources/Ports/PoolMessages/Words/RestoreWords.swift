@@ -3,6 +3,19 @@ import PoolModel
 /// The words of restores and of restore tests.
 enum RestoreWords {
     static let all: [Message: String] = [
+        .alertDescriptionsNewer: """
+        The recovered pool has lost changes of {count>1?these machines, so they do|this machine, so it does} not start: {vms}. {cause}
+        """,
+        .descriptionIsNewer: """
+        Repository "{repository}" has a newer vm.cfg of virtual machine {vm} than the recovered pool. The machine could start with old \
+        disks. => Adopt the repository to take the newer vm.cfg[ (`ovm storage adopt {repository}`)]. To keep that of the pool, reset the \
+        machine's status[ (`ovm vm reset-status {vm}`)].
+        """,
+        .newerDescriptionDismissed: "Virtual machine {vm} keeps the vm.cfg of the recovered pool, although a repository had a newer one.",
+        .waitingForDescriptions: """
+        No server has read the descriptions in repository "{repository}" since the recovery. They may have a newer vm.cfg. => Check \
+        that a server sees the repository[ (`ovm storage show {repository}`)].
+        """,
         .alertRestoreTestFailed: """
         {count>1?The restore tests of {count} machines have|The restore test of a machine has} failed: {vms}. \
         {count>1?The reason for the first one: }{cause} => When you have fixed the cause, back the machine up and repeat the test[: `ovm \

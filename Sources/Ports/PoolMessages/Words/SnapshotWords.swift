@@ -19,7 +19,7 @@ enum SnapshotWords {
         """,
         .rollbackDone: """
         Virtual machine {vm} was rolled back to snapshot "{target}"{memory?, and is suspended with the memory of that snapshot}. Snapshot \
-        "{snapshot}" has the state before the rollback.
+        "{snapshot}" has the state before the rollback. The firewall, the start order, the tags and the rules stay as they are today.
         """,
         .rollbackMemoryOutOfReach: """
         Only server {server} can restore the memory of snapshot "{snapshot}", and that server does not answer. => Start that server, or \

@@ -1,5 +1,4 @@
 package import APIDocuments
-import OpenSSLTransport
 
 /// Backups, their targets and their plans as text for people.
 package enum BackupText {
@@ -159,44 +158,6 @@ package enum BackupText {
         return [("last", keep.last), ("daily", keep.daily), ("weekly", keep.weekly), ("monthly", keep.monthly)].compactMap { word, count in
             count.flatMap { $0 > 0 ? "\(word)=\($0)" : nil }
         }.joined(separator: ",")
-    }
-}
-
-/// The page that an operator stores outside the pool. It is enough to get all backups of a target back.
-package enum RecoverySheet {
-    private static let keyLabel = "Key:      "
-
-    /// 160 random bits, without characters that look alike on paper.
-    package static func newKey() -> String {
-        let signs = Array("0123456789abcdefghjkmnpqrstvwxyz")
-        return (0..<8).map { _ in String(Cryptography.randomBytes(4).map { signs[Int($0 % 32)] }) }.joined(separator: "-")
-    }
-
-    package static func text(name: String, address: String, key: String) -> String {
-        """
-        RECOVERY SHEET of the backup target \(name)
-
-        Address:  \(address)
-        \(keyLabel)\(key)
-
-        Print this sheet, or store it outside the pool. Nobody can restore the backups without the key, and
-        the pool never shows it again. Store the credentials of an S3 or SFTP target with it.
-
-        To get the machines back into a new pool:
-          ovm backup target create \(name) \(address) --existing --read-only
-          ovm pool restore --from \(name)
-        If the former pool is lost for good:
-          ovm backup target set \(name) --take-over
-
-        The target is a repository of restic, and the key is its password.
-
-        """
-    }
-
-    /// The key in a file that is a sheet, or that has only the key.
-    package static func key(in text: String) -> String {
-        let lines = text.split(whereSeparator: \.isNewline)
-        return String(lines.first { $0.hasPrefix(keyLabel) }?.dropFirst(keyLabel.count) ?? lines.first ?? "")
     }
 }
 

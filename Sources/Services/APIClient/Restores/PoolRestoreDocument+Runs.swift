@@ -4,7 +4,10 @@ package import APIDocuments
 extension PoolRestoreDocument {
     /// Whether this dry run takes an older backup for a machine whose disks have failed in the earlier run.
     package func hasOlderBackup(for earlier: [RestoredObjectDocument]) -> Bool {
-        zip(earlier, objects).contains { former, next in
+        func restored(_ all: [RestoredObjectDocument]) -> [RestoredObjectDocument] {
+            all.filter { !["deleted", "unfinished"].contains($0.status) }
+        }
+        return zip(restored(earlier), restored(objects)).contains { former, next in
             guard former.hasFailedTask, next.isSame(as: former), let tried = former.savedAt, let time = next.savedAt else { return false }
             return next.status == "new" && time < tried
         }

@@ -32,7 +32,7 @@ package enum RestoreText {
     /// - Parameter isTrial: whether nothing was changed.
     package static func text(of restore: PoolRestoreDocument, asOf time: APITime?, isTrial: Bool) -> TextBlocks {
         var table = TextTable([.init("KIND"), .init("NAME"), .init("RESULT", isStatus: true), .init("BACKUP OF")])
-        let words = ["left-out": "left out", "present": "in the pool already"]
+        let words = ["left-out": "left out", "present": "in the pool already", "unfinished": "will be deleted"]
         for object in restore.objects {
             table.add([object.kind, object.name, words[object.status] ?? object.status, object.savedAt.map(QuantityText.time) ?? "-"])
         }
@@ -46,9 +46,10 @@ package enum RestoreText {
             "Each machine comes from its newest undamaged backup\(limit).",
             "Snapshots, tokens and the other backup targets do not come back. Settings that this pool has chosen stay.",
         ]
+        let deleted: Int = count("deleted") + count("unfinished")
         let sums = """
             \(isTrial ? "\(count("new")) new" : "\(count("restored")) restored"), \(count("present")) in the pool already, \
-            \(count("left-out")) left out, \(count("failed")) failed.
+            \(count("left-out")) left out, \(deleted > 0 ? "\(deleted) deleted first, " : "")\(count("failed")) failed.
             """
         let advice =
             isTrial

@@ -48,7 +48,8 @@ struct BackupHandlers: Handlers {
 
     func backUpMachine(_ request: APIRequest, _ wanted: BackUpMachineRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
         let target = try wanted.target.map { (text) throws(APIRefusal) in try Self.name(text) }
-        let command = BackupCommand.backUp(try References.machine(request), target: target, freezes: wanted.freeze ?? false)
+        let command = BackupCommand.backUp(
+            try References.machine(request), target: target, freezes: wanted.freeze ?? false, readsAll: wanted.readAll ?? false)
         return try await MachineActionHandlers(api: api).beginTask(.backup(command), request)
     }
 
@@ -72,6 +73,7 @@ struct BackupHandlers: Handlers {
         let others = try await listings(for: request).flatMap(\.backups).filter { other in
             other.lineage == backup.lineage && other.stored.id != backup.stored.id && !state.isBeingDeleted(backup: other.stored.id)
                 && state.record(of: other.stored.id, at: other.target)?.isDamaged != true
+                && (!state.isDoubtful(other) || state.isDoubtful(backup))
         }
         guard isForced || !others.isEmpty else {
             let message = Message.backupIsLast(backup: backup.stored.id.prefix(8), name: backup.stored.subject.name)
@@ -189,8 +191,9 @@ extension BackupDocument {
         target = showsTarget ? backup.target.text : nil
         plan = backup.run?.plan.text
         let record = state.record(of: stored.id, at: backup.target)
-        verifiedAt = record?.verifiedAt.map { APITime($0) }
-        self.state = record?.isDamaged == true ? "damaged" : verifiedAt == nil ? "unverified" : "verified"
+        let isDoubtful: Bool = state.isDoubtful(backup)
+        verifiedAt = isDoubtful ? nil : record?.verifiedAt.map { APITime($0) }
+        self.state = record?.isDamaged == true ? "damaged" : isDoubtful ? "doubtful" : verifiedAt == nil ? "unverified" : "verified"
         (group, consistency) = (labels["groupName"], labels["consistency"])
         if backup.pool != state.pool?.pool { otherPool = labels["poolName"] ?? "" }
     }

@@ -70,9 +70,10 @@ struct BackupTargetHandlers: Handlers {
     }
 
     func changeBackupTarget(
-        _ request: APIRequest, _ wanted: ChangeBackupTargetRequest
+        _ request: APIRequest, _ given: ChangeBackupTargetRequest
     ) async throws(APIRefusal) -> Reply<BackupTargetDocument> {
         let name = try BackupHandlers.name(request.parameter("name"))
+        let wanted: ChangeBackupTargetRequest = try await changingKey(of: name, as: given, request)
         try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
         // The end of each job changes the version too. A retry that opened the target again could be too late each time.
         var opened: BackupTargetDefinition?
@@ -107,6 +108,37 @@ struct BackupTargetHandlers: Handlers {
         }
         await record(differences, about: name)
         return try await answer(after: written, name, isNew: false, request)
+    }
+
+    /// Gives the target its new key, if the request has one. Returns the change that tells the pool. If that one fails, all jobs fail too,
+    /// and the same request repairs it. The other order could leave the former key valid without a word.
+    private func changingKey(of name: BackupName, as given: ChangeBackupTargetRequest, _ request: APIRequest) async throws(APIRefusal)
+        -> ChangeBackupTargetRequest
+    {
+        guard let key = given.newKey else { return given }
+        var change: ChangeBackupTargetRequest = ChangeBackupTargetRequest()
+        change.newKey = key
+        guard change == given else {
+            throw APIRefusal(.badRequest, cause: "A new key needs a request of its own.", remedy: "Give only `newKey`.")
+        }
+        change.newKey = nil
+        change.key = key
+        let state: PoolView = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
+            try TargetReach.require(for: request, state, context)
+            return state
+        }.document
+        guard let target = state.backupTargets.first(where: { $0.name == name }), let backups = api.backups,
+            let present = await backups.access(to: name)
+        else { throw Self.absence(of: name) }
+        _ = try present.changed(by: change, name)
+        if let obstacle = target.writeObstacle { throw APIRefusal(PoolRefusal(.backupConflict, obstacle)) }
+        if let task = state.backupTasks(at: name).first ?? state.restoringTask(from: name), key != present.key {
+            throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetBusy(name: name, task: task)))
+        }
+        do throws(BackupError) { try await backups.store.changeKey(of: present, to: key) } catch {
+            throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message))
+        }
+        return change
     }
 
     func checkBackupTarget(_ request: APIRequest, _ wanted: CheckBackupTargetRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
@@ -188,10 +220,10 @@ struct BackupTargetHandlers: Handlers {
         let known = try await reads.look(request, .stale) { state, _ throws(APIRefusal) in state.pool?.pool }.document
         guard let backups = api.backups, let pool = known else { throw Self.absence(of: target.name) }
         var owner = pool
-        var listed: [String] = []
+        var listed: [StoredBackup] = []
         do throws(BackupError) {
             if !target.isReadOnly { owner = try await backups.store.claim(target.access, for: pool, takesOver: takesOver) }
-            if owner == pool { listed = try await backups.store.list(target.access, subject: nil).map(\.id) }
+            if owner == pool { listed = try await backups.store.list(target.access, subject: nil) }
         } catch {
             // After a refusal, the client would discard the key of the new repository.
             if mayBeNew { throw .outcomeUnknown("The backup target is prepared, but the pool could not claim it (\(error.detail)).") }
@@ -200,7 +232,7 @@ struct BackupTargetHandlers: Handlers {
         guard owner == pool else { throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetOwned(pool: owner))) }
         let ledger = former?.ledger ?? BackupLedger()
         let hadNoJobs = former == nil || former?.writeObstacle != nil
-        let differences = ledger.differences(from: listed, adopts: hadNoJobs)
+        let differences = ledger.differences(fromList: listed, adopts: hadNoJobs)
         // The deletions of the former owner are no loss, unless this pool had those backups as the owner.
         if former?.writeObstacle != nil { await record(differences, about: target.name) }
         return differences

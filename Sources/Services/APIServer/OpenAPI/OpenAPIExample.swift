@@ -53,7 +53,7 @@ enum OpenAPIExample {
         "RestoreBackup.inPlace", "RestoreBackup.keepDisks", "RestoreTest.cause", "RestorePool.next", "PoolRestore.next",
         "Backup.otherPool", "BackupResult.fault", "BackupResult.task", "BackupTarget.fault", "AddBackupTarget.privateKey",
         "AddBackupTarget.hostKeys", "AddBackupTarget.caCertificate", "ChangeBackupTarget.privateKey", "ChangeBackupTarget.hostKeys",
-        "ChangeBackupTarget.caCertificate", "ChangeBackupTarget.key", "CreateSnapshot.memory",
+        "ChangeBackupTarget.caCertificate", "ChangeBackupTarget.key", "ChangeBackupTarget.newKey", "CreateSnapshot.memory",
         "ExposedSecret.arguments", "RestoreBackup.confirm", "TestBackup.confirm", "RestorePool.confirm", "AdoptRepository.confirm",
         "AddBackupTarget.readOnly", "AddBackupTarget.takeOver", "ChangeBackupTarget.readOnly", "ChangeBackupTarget.takeOver",
         "CheckBackupTarget.acceptLoss", "RestoreBackup.allowHoles",

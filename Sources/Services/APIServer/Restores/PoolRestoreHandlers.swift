@@ -61,7 +61,8 @@ struct PoolRestoreHandlers: Handlers {
                     text: "Check the address of the target. To restore a machine of this pool, choose one of its backups.",
                     commandLine: "Check the address of the target. To restore a machine of this pool, use `ovm backup restore`."))
         }
-        if wanted.next == nil, wanted.dryRun != true { try await deleteFailedMachines(among: objects, request) }
+        let deleted: [RestoredObjectDocument] =
+            wanted.next == nil ? try await cleanUp(objects, isTrial: wanted.dryRun == true, request) : []
         let survivors = try await SurvivingFiles.find(in: try await state(request), for: request, api)
         let (first, end) = (min(wanted.next ?? 0, objects.count), clock.now().monotonic + APILimits.adoptionTime)
         let described = pool.map { DescribedMachines($0.saved, from: $0.source).undisputed(among: backups) } ?? []
@@ -91,7 +92,7 @@ struct PoolRestoreHandlers: Handlers {
         return Reply(
             PoolRestoreDocument(
                 pool: backup?.subject.name, backup: backup?.id, savedAt: backup.map { APITime(milliseconds: $0.time.milliseconds) },
-                objects: done, total: objects.count, next: next < objects.count ? next : nil), read)
+                objects: deleted + done, total: objects.count, next: next < objects.count ? next : nil), read)
     }
 
     /// Lists show the times of backups in whole seconds, so such a time includes its whole second.
@@ -145,17 +146,31 @@ struct PoolRestoreHandlers: Handlers {
             remedy: RemedyDocument(text: "Choose one of these backups.", commandLine: "Choose one of these backups with `--backup ID`."))
     }
 
-    /// These machines go first, because a failed ISO file cannot be replaced while one of them has it.
-    private func deleteFailedMachines(among objects: [LostObject], _ request: APIRequest) async throws(APIRefusal) {
+    /// Deletes what earlier restores have left unfinished, and lists it. A dry run lists the same.
+    private func cleanUp(_ objects: [LostObject], isTrial: Bool, _ request: APIRequest) async throws(APIRefusal) -> [RestoredObjectDocument]
+    {
         let state = try await state(request)
         var deletions: [Written] = []
-        // A shared disk goes with the first of its machines, but only if no other one has it then.
+        var documents: [RestoredObjectDocument] = []
+        // Machines go first, because a failed ISO file cannot be replaced while one of them has it. A shared disk goes with the first of
+        // its machines, but only if no other one has it then.
         for object in objects.reversed() {
-            guard case .machine = object, let present = object.present(in: state), present.hasFailed else { continue }
-            // The machine's own turn reports a refusal.
-            do { for command in present.deletion { deletions.append(try await writes.write(command, for: request)) } } catch { continue }
+            guard let cleanup = object.present(in: state)?.cleanup else { continue }
+            var document: RestoredObjectDocument = object.document
+            document.status = isTrial ? "unfinished" : "deleted"
+            document.savedAt = nil
+            document.notes = [cleanup.note]
+            do throws(APIRefusal) {
+                for command in cleanup.commands where !isTrial { deletions.append(try await writes.write(command, for: request)) }
+            } catch {
+                if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
+                document.status = "failed"
+                document.notes.append(error.problem.whole)
+            }
+            documents.append(document)
         }
         for deletion in deletions.suffix(4) { try await settle(deletion, request) }
+        return documents
     }
 
     private func restore(
@@ -163,7 +178,8 @@ struct PoolRestoreHandlers: Handlers {
         _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) {
         let isTrial = wanted.dryRun == true
-        if let present = object.present(in: try await state(request)) {
+        var pool: PoolView = try await state(request)
+        if let present = object.present(in: pool) {
             guard present.hasFailed else {
                 (document.status, document.task) = ("present", present.task?.number)
                 // An earlier run may have taken another backup.
@@ -182,17 +198,24 @@ struct PoolRestoreHandlers: Handlers {
                 if case .target(let target) = object { try await complete(target, &document, wanted, request) }
                 return
             }
-            for command in present.deletion where !isTrial { try await settle(try await writes.write(command, for: request), request) }
+            guard let cleanup = present.cleanup else { throw present.refusal(pool) }
+            guard isTrial else {
+                throw APIRefusal(.conflict, cause: "An earlier restore of it has failed.", remedy: "Restore the pool again.")
+            }
+            pool = pool.after(cleanup.commands, by: caller.principal)
         }
         var chosen = object
-        let command = try await command(for: &chosen, among: backups, survivors, &document, wanted, caller, request)
+        var preparations: [PoolCommand] = []
+        let command = try await command(
+            for: &chosen, after: &preparations, among: backups, survivors, pool, &document, wanted, caller, request)
         guard let command else {
             document.status = "left-out"
             return
         }
-        let review = try ReturnReview(command, try await state(request), api.review)
+        let review = try ReturnReview(command, pool, api.review)
         if let refusal = review.refusal(unlessAmong: wanted.confirm) { throw refusal }
         guard !isTrial else { return }
+        for preparation in preparations { _ = try await writes.write(preparation, for: request) }
         let task = TaskID(try await writes.write(command, for: request.with(backup: chosen.source?.backup)).index.number)
         (document.status, document.task) = ("restored", try await state(request).task(task)?.id.number)
     }
@@ -225,18 +248,11 @@ struct PoolRestoreHandlers: Handlers {
         document.status = wanted.dryRun == true ? "new" : "restored"
         Self.note(source, for: newest, in: &document)
         guard wanted.dryRun != true else { return }
-        if machine.isLocked { _ = try await writes.write(.lockMachine(machine.id, isOn: false), for: request) }
-        var refusal: APIRefusal?
-        do throws(APIRefusal) {
-            for command in commands {
-                let written = try await writes.write(command, for: request.with(backup: source.backup))
-                if case .task(let task) = written.result { document.task = task.number }
-            }
-        } catch {
-            refusal = error
+        for command in commands {
+            let whole: PoolCommand = machine.isLocked ? .restore(.despiteLock(.numbered(machine.id), command)) : command
+            let written = try await writes.write(whole, for: request.with(backup: source.backup))
+            if case .task(let task) = written.result { document.task = task.number }
         }
-        if machine.isLocked { _ = try await writes.write(.lockMachine(machine.id, isOn: true), for: request) }
-        if let refusal { throw refusal }
     }
 
     private func complete(
@@ -259,7 +275,7 @@ struct PoolRestoreHandlers: Handlers {
     private func readMachine(_ newest: RestoreSource, among backups: [RestoreSource], _ pool: PoolView, _ request: APIRequest)
         async throws(APIRefusal) -> (saved: SavedMachine, source: RestoreSource)
     {
-        let choice = BackupChoice(newest, among: backups) { $0.isDamaged(in: pool) }
+        let choice = BackupChoice(newest, among: backups) { $0.isDamaged(in: pool) || $0.isDoubtful(in: pool) }
         return try await choice.read { (one) async throws(APIRefusal) in
             try await one.read(SavedMachine.self, from: SavedMachine.file, for: request, api)
         }
@@ -270,12 +286,14 @@ struct PoolRestoreHandlers: Handlers {
         if source.backup.id != newest.backup.id { document.notes.append(BackupChoice.note(taking: source, for: newest)) }
     }
 
-    /// - Parameter object: a machine gets the backup that the command uses.
+    /// - Parameters:
+    ///   - object: a machine gets the backup that the command uses.
+    ///   - preparations: gets the commands that come first.
     private func command(
-        for object: inout LostObject, among backups: [RestoreSource], _ survivors: SurvivingFiles, _ document: inout RestoredObjectDocument,
-        _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
+        for object: inout LostObject, after preparations: inout [PoolCommand], among backups: [RestoreSource], _ survivors: SurvivingFiles,
+        _ pool: PoolView, _ document: inout RestoredObjectDocument, _ wanted: RestorePoolRequest, _ caller: Caller, _ request: APIRequest
     ) async throws(APIRefusal) -> PoolCommand? {
-        var reading = LostObjectReading(try await state(request), wanted, beside: survivors)
+        var reading = LostObjectReading(pool, wanted, beside: survivors)
         defer { document.notes += reading.notes }
         switch object {
         case .group(let group): return try reading.command(group)
@@ -303,8 +321,10 @@ struct PoolRestoreHandlers: Handlers {
             Self.note(source, for: newest, in: &document)
             var restore = try MachineRestore(source, saved, repository: wanted.repository, beside: survivors, reading.state, api.review)
             restore.isTrial = wanted.dryRun == true
+            try await restore.findLostBootFiles(for: request, api)
             let command = try restore.newMachine(named: nil, group: nil, by: caller, mustBeOriginal: true)
             document.notes += restore.notes
+            preparations = restore.preparations
             return command
         }
     }

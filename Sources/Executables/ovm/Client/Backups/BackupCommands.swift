@@ -41,6 +41,7 @@ struct BackupCommands: AsyncParsableCommand {
             completion: .targetNames)
         var to: String?
         @Flag(help: "Ask the guest's qemu-ga to freeze its file systems for the moment.") var freeze = false
+        @Flag(help: "Read all data, and not only the changes. That finds each write that earlier backups have missed.") var readAll = false
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
@@ -57,6 +58,7 @@ struct BackupCommands: AsyncParsableCommand {
                 }
                 var request = BackUpMachineRequest()
                 (request.target, request.freeze) = (to, freeze)
+                request.readAll = readAll ? true : nil
                 try await wait.follow(client.call(BackupAPI.backUpMachine, name, body: request).task, client, console)
             }
         }

@@ -2,7 +2,6 @@ import APIClient
 import APIDocuments
 import ArgumentParser
 import FoundationEssentials
-import Glibc
 
 /// `ovm backup target`
 struct BackupTargetCommand: AsyncParsableCommand {
@@ -14,7 +13,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
               ovm backup target create nas /mnt/backup
               ovm backup target ls
             """,
-        subcommands: [Add.self, List.self, Show.self, Change.self, Check.self, Remove.self])
+        subcommands: [Add.self, List.self, Show.self, Change.self, Rekey.self, Check.self, Remove.self])
 
     /// The way to a target. No secret is an argument, because other users could see it there.
     struct AccessOptions: ParsableArguments {
@@ -59,12 +58,41 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.takeOver = takeOver ? true : nil
             request.hostKeys = hostKey.isEmpty ? nil : hostKey
             (request.caCertificate, request.privateKey) = (try caFile.map(Self.text), try sshKey.map(Self.text))
-            (request.key, request.compress) = (try keyFile.map(Self.text).map(RecoverySheet.key), compression.map { $0 == .on })
+            request.compress = compression.map { $0 == .on }
             if accessKey != nil {
                 let known = ProcessInfo.processInfo.environment["AWS_SECRET_ACCESS_KEY"]
                 request.secretAccessKey = try known ?? PasswordPrompt.read("Secret of the access key: ")
             }
             return request
+        }
+
+        /// The keys to try. Empty without a file.
+        ///
+        /// - Parameter isNew: whether the key is for a new target. Nothing may be guessed then.
+        func keys(isNew: Bool) throws -> [String] {
+            guard let file = keyFile else { return [] }
+            let text: String = try Self.text(of: file)
+            let keys: [String] = RecoverySheet.possibleKeys(in: text)
+            guard !keys.isEmpty, !isNew || RecoverySheet.key(in: text) != nil else {
+                Console.complain("The file \(file) is no recovery sheet, and does not have exactly one line. Leave only the key in it.")
+                throw ExitCode.failure
+            }
+            return keys
+        }
+
+        /// Sends the request with one key after the other, until one opens the target. The first refusal counts if none does.
+        static func trying<Answer>(_ keys: [String], _ send: (String) async throws -> Answer) async throws -> Answer {
+            var first: (any Error)?
+            for key in keys {
+                do { return try await send(key) } catch ClientError.problem(let problem)
+                    where ["backup-target-wrong-key", "backup-key-invalid"].contains(problem.code)
+                {
+                    first = first ?? ClientError.problem(problem)
+                } catch ClientError.problem(let problem) where first != nil && problem.code == "backup-target-is-empty" {
+                    break
+                }
+            }
+            throw first ?? ExitCode.failure
         }
 
         private static func text(of file: String) throws -> String {
@@ -112,8 +140,9 @@ struct BackupTargetCommand: AsyncParsableCommand {
 
         func run() async throws {
             let given = try access.request()
-            let known = try given.key ?? (existing ? try PasswordPrompt.read("Key of the target: ") : nil)
-            let former = sheet.flatMap(keyOfFormerTry)
+            let keys: [String] = try access.keys(isNew: create)
+            let known = try keys.first ?? (existing ? try PasswordPrompt.read("Key of the target: ") : nil)
+            let former = sheet.flatMap { SheetFile(path: $0, name: name, address: address).formerKey }
             var request = AddBackupTargetRequest(name: name, address: address, key: known ?? former ?? RecoverySheet.newKey())
             request.accessKeyID = given.accessKeyID
             request.secretAccessKey = given.secretAccessKey
@@ -130,33 +159,23 @@ struct BackupTargetCommand: AsyncParsableCommand {
             let text = RecoverySheet.text(name: name, address: address, key: request.key)
             // The key must be safe before the request, because the command may be interrupted. The sheet also stays after a refusal:
             // another try may have added the target with its key.
-            if let sheet, request.key != former { try Self.write(text, to: sheet) }
+            if let sheet, keys.count < 2 { try SheetFile(path: sheet, name: name, address: address).store(request.key) }
             try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
                 if sheet == nil, known == nil {
                     if options.answer.output == .table { try Console.write(text + "\n") } else { Console.note(text) }
                 }
-                let target = try await client.call(BackupAPI.addBackupTarget, body: request)
+                let target = try await AccessOptions.trying(keys.isEmpty ? [request.key] : keys) { key in
+                    var attempt: AddBackupTargetRequest = request
+                    attempt.key = key
+                    if key != request.key { attempt.create = false }
+                    let added: BackupTargetDocument = try await client.call(BackupAPI.addBackupTarget, body: attempt)
+                    if let sheet { try SheetFile(path: sheet, name: name, address: address).store(key) }
+                    return added
+                }
                 let lock = target.objectLockDays.map { " Its bucket locks each object for \(QuantityText.count($0, "day"))." } ?? ""
                 let advice = sheet.map { " Store the recovery sheet \($0) outside the pool." } ?? ""
                 Console.warn(target.warnings?.map(\.whole))
                 try console.confirm(target, "The backup target \(target.name) was added.\(lock)\(advice)")
-            }
-        }
-
-        /// The key in the sheet that the same command has written before. That command may have prepared the target.
-        private func keyOfFormerTry(in sheet: String) -> String? {
-            guard let text = FileManager.default.contents(atPath: sheet).map({ String(decoding: $0, as: UTF8.self) }) else { return nil }
-            let key = RecoverySheet.key(in: text)
-            return text == RecoverySheet.text(name: name, address: address, key: key) ? key : nil
-        }
-
-        private static func write(_ text: String, to path: String) throws {
-            let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-            defer { if file >= 0 { close(file) } }
-            guard file >= 0, Glibc.write(file, text, text.utf8.count) == text.utf8.count, fsync(file) == 0 else {
-                Console.complain(
-                    "The file \(path) cannot be written (\(String(cString: strerror(errno)))). Choose another one for --sheet.")
-                throw ExitCode.failure
             }
         }
     }
@@ -199,8 +218,14 @@ struct BackupTargetCommand: AsyncParsableCommand {
         func run() async throws {
             var request = try access.request()
             request.address = address
+            let keys: [String] = try access.keys(isNew: false)
             try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
-                let target = try await client.call(BackupAPI.changeBackupTarget, name, body: request)
+                func send(_ key: String?) async throws -> BackupTargetDocument {
+                    var attempt: ChangeBackupTargetRequest = request
+                    attempt.key = key
+                    return try await client.call(BackupAPI.changeBackupTarget, name, body: attempt)
+                }
+                let target = keys.isEmpty ? try await send(nil) : try await AccessOptions.trying(keys, send)
                 Console.warn(target.warnings?.map(\.whole))
                 try console.confirm(target, "The backup target \(target.name) answers at \(target.address).")
             }

@@ -1,0 +1,30 @@
+import Testing
+
+@testable import APIClient
+
+@Suite("The key in a file") struct RecoverySheetTests {
+    private static let key = "abcd-2345"
+    private static let sheet = RecoverySheet.text(name: "nas", address: "/mnt/nas", key: key)
+
+    @Test("a sheet gives its key with any white space")
+    func readsSheet() {
+        let words = Self.sheet.split(whereSeparator: \.isWhitespace)
+        let texts = [
+            Self.sheet, Self.sheet.replacing("\n", with: "\r\n"), Self.sheet.replacing(#/ +/#, with: " "),
+            Self.sheet.replacing(#/ +/#, with: "\u{A0}"), Self.sheet.replacing("\n", with: " \n\t"), words.joined(separator: " "),
+            words.joined(separator: "\n"), "Key:\t\(Self.key)", "\n \(Self.key) \r\n\n",
+        ]
+        for text in texts { #expect(RecoverySheet.key(in: text) == Self.key, "\(text.debugDescription)") }
+    }
+
+    @Test("no other file of several lines has a key, but an existing target gets its first lines to try")
+    func refusesOthers() {
+        let title = "RECOVERY SHEET of the backup target nas"
+        for text in ["", "# my key\n\(Self.key)\n", title, "\(title)\n\nAddress: /mnt/nas\n"] {
+            #expect(RecoverySheet.key(in: text) == nil)
+        }
+        #expect(RecoverySheet.possibleKeys(in: "# my key\n\(Self.key)\n") == ["# my key", Self.key])
+        #expect(RecoverySheet.possibleKeys(in: Self.sheet.replacing(#/ +/#, with: " ")) == [Self.key, title])
+        #expect(RecoverySheet.possibleKeys(in: Self.sheet) == [Self.key])
+    }
+}
