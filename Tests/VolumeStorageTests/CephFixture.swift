@@ -71,16 +71,21 @@ final class CephFixture: EngineFixture, Sendable {
         for driver in drivers.withLock({ $0 }) { try? driver.disconnect(connection) }
     }
 
-    func storage(pool: UInt64) -> VolumeStorage { storage(pool: pool, on: ServerID(1)) }
+    func storage(pool: UInt64, _ change: (inout VolumeStorageSettings) -> Void) -> VolumeStorage {
+        storage(pool: pool, on: ServerID(1), change)
+    }
 
     /// The agents of one server share their devices.
-    func storage(pool: UInt64, on server: ServerID, programs: String = "/usr/bin") -> VolumeStorage {
+    func storage(
+        pool: UInt64, on server: ServerID, programs: String = "/usr/bin", _ change: (inout VolumeStorageSettings) -> Void = { _ in }
+    ) -> VolumeStorage {
         var settings = VolumeStorageSettings()
         settings.server = server
         settings.cephPrograms = programs
         settings.simulatesCephDevices = true
         settings.runFolder = "\(folder.path)/run\(server.number)"
         settings.devices = "\(folder.path)/dev\(server.number)"
+        change(&settings)
         let storage = VolumeStorage(pool: UniqueIdentifier(high: 3, low: pool), images: PretendedImages(), settings: settings)
         storage.ceph.remember(StorageConnection(location: place.location, source: source))
         drivers.withLock { $0.append(storage.ceph) }

@@ -9,9 +9,13 @@ protocol EngineFixture {
     /// It has the identity `Scene.identity`.
     var place: RepositoryPlace { get }
     /// A new agent, as from `Scene.storage(pool:)`.
-    func storage(pool: UInt64) -> VolumeStorage
+    func storage(pool: UInt64, _ change: (inout VolumeStorageSettings) -> Void) -> VolumeStorage
     /// Makes a volume without a note in the prepared repository.
     func putForeign(_ file: String, bytes: Int) throws
+}
+
+extension EngineFixture {
+    func storage(pool: UInt64) -> VolumeStorage { storage(pool: pool) { _ in } }
 }
 
 extension RepositoryKind {
@@ -33,7 +37,7 @@ struct FolderFixture: EngineFixture {
     init() throws { folder = try TemporaryFolder() }
 
     var place: RepositoryPlace { RepositoryPlace(kind: .folder, location: folder.path, identity: Scene.identity) }
-    func storage(pool: UInt64) -> VolumeStorage { Scene.storage(pool: pool) }
+    func storage(pool: UInt64, _ change: (inout VolumeStorageSettings) -> Void) -> VolumeStorage { Scene.storage(pool: pool, change) }
     func putForeign(_ file: String, bytes: Int) throws { try Data(count: bytes).write(to: URL(fileURLWithPath: place.path(of: file))) }
 }
 
@@ -43,7 +47,15 @@ struct ThinPoolFixture: EngineFixture {
     init() throws { lvm = try StandInLVM() }
 
     var place: RepositoryPlace { lvm.place }
-    func storage(pool: UInt64) -> VolumeStorage { Scene.storage(PretendedImages(), pool: pool, lvm.settings) }
+
+    func storage(pool: UInt64, _ change: (inout VolumeStorageSettings) -> Void) -> VolumeStorage {
+        Scene.storage(pool: pool) { settings in
+            lvm.settings(&settings)
+            settings.runFolder = lvm.folder.path + "/run"
+            settings.captureFolder = lvm.folder.path + "/captures"
+            change(&settings)
+        }
+    }
 
     func putForeign(_ file: String, bytes: Int) throws {
         try Data(count: bytes).write(to: URL(fileURLWithPath: "\(lvm.folder.path)/vg0/\(file)"))

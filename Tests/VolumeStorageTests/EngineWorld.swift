@@ -10,10 +10,10 @@ struct EngineWorld {
     /// The agent of another pool.
     let other: VolumeStorage
 
-    init(_ kind: RepositoryKind) async throws {
+    init(_ kind: RepositoryKind, _ change: (inout VolumeStorageSettings) -> Void = { _ in }) async throws {
         let fixture = try await kind.fixture()
         self.fixture = fixture
-        storage = fixture.storage(pool: 4)
+        storage = fixture.storage(pool: 4, change)
         other = fixture.storage(pool: 9)
         _ = try engine.prepare(as: attempt(1))
     }

@@ -37,8 +37,10 @@ struct SANFixture: EngineFixture {
         return settings
     }
 
-    func storage(pool: UInt64) -> VolumeStorage {
-        VolumeStorage(pool: UniqueIdentifier(high: 3, low: pool), images: PretendedImages(), settings: settings(), locks: locks)
+    func storage(pool: UInt64, _ change: (inout VolumeStorageSettings) -> Void) -> VolumeStorage {
+        var own = settings()
+        change(&own)
+        return VolumeStorage(pool: UniqueIdentifier(high: 3, low: pool), images: PretendedImages(), settings: own, locks: locks)
     }
 
     func engine(server: UInt64 = 1) -> SANEngine {

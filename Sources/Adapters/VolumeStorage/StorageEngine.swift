@@ -7,6 +7,8 @@ import PoolModel
 ///
 /// A volume is made in three steps: `begin`, `makeDraft` and `publish`. Only the last one gives it its name.
 protocol StorageEngine: Sendable {
+    var settings: VolumeStorageSettings { get }
+
     /// The extra time that a look at sound storage can take, before the storage counts as silent.
     var graceTime: Duration { get }
 
@@ -78,8 +80,10 @@ protocol StorageEngine: Sendable {
     /// Deletes one entry of the bin for good. It may be missing.
     func purge(_ entry: String) throws(StorageStop)
 
-    /// Deletes the entries of the bin and the bases whose time is over.
-    func expire() throws(StorageStop)
+    /// Deletes the entries of the bin, the drafts and the bases whose time is over.
+    ///
+    /// - Parameter now: the pool's proven time. With nil, only the work that needs no time is done.
+    func expire(at now: PoolTime?) throws(StorageStop)
 
     /// See `VolumePort.descriptions`.
     func descriptions() throws(StorageStop) -> [String: String]
@@ -142,6 +146,7 @@ extension StorageEngine {
 
     func activate(_ file: String, for use: VolumeUse) throws(StorageStop) {}
     func deactivate(_ file: String) throws(StorageStop) {}
+    func expire() throws(StorageStop) { try expire(at: settings.provenNow()) }
     func activeFiles() throws(StorageStop) -> [String] { [] }
     func cloneDraft(_ file: String, as attempt: StorageAttempt, of original: VolumePlace) throws(StorageStop) -> Bool { false }
 

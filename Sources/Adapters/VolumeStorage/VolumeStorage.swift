@@ -26,6 +26,8 @@ package final class VolumeStorage: VolumePort {
         var searches: [RepositoryPlace: Int] = [:]
         /// The time at which the bin of a repository is due next.
         var bins: [RepositoryPlace: MonotonicInstant] = [:]
+        /// The repositories whose last expiry had no proven time. They are due as soon as there is one.
+        var awaitingTime: Set<RepositoryPlace> = []
         /// The paths that are being resolved, with the beginning of the oldest attempt.
         var resolving: [String: MonotonicInstant] = [:]
     }
@@ -165,15 +167,18 @@ package final class VolumeStorage: VolumePort {
     /// Deletes the old entries of the bin, old bases and the leftovers of captures in the background, if that is due.
     private func expireBin(of place: RepositoryPlace, _ engine: any StorageEngine) {
         let now = WorkWatch.now()
+        let proven: PoolTime? = settings.provenNow()
         let isDue = memory.withLock { memory in
-            guard now >= memory.bins[place] ?? .zero else { return false }
+            let hasAwaitedTime: Bool = proven != nil && memory.awaitingTime.remove(place) != nil
+            guard hasAwaitedTime || now >= memory.bins[place] ?? .zero else { return false }
+            if proven == nil { memory.awaitingTime.insert(place) }
             memory.bins[place] = now + Self.binPause
             return true
         }
         // The next attempt is in an hour, so a failure needs no answer.
         guard isDue else { return }
         questions.of([place.location]).begin { () throws(StorageStop) in
-            try engine.expire()
+            try engine.expire(at: proven)
             try self.moments.tidy(engine)
         }
     }

@@ -1,4 +1,5 @@
 import CLinuxFiles
+import Glibc
 package import PoolModel
 import ServerEnvironment
 
@@ -8,6 +9,10 @@ package struct VolumeStorageSettings: Sendable {
     package var copyBytesPerSecond: Int64 = 100 << 20
     /// The time that a deleted volume stays in the bin.
     package var binTime: Duration = .seconds(24 * 3_600)
+    /// The pool's time, for stamps.
+    package var now: @Sendable () -> PoolTime = { PoolTime.ofSystem() }
+    /// The pool's time, for each expiry. Nil while a majority of the clocks has not confirmed it. Nothing expires then.
+    package var provenNow: @Sendable () -> PoolTime? = { PoolTime.ofSystem() }
     /// The longest time between two parts of an upload.
     package var uploadPause: Duration = .seconds(24 * 3_600)
     /// After so many bytes of an upload, the agent begins to bring them to the disk. A crash of the server costs at most twice as much.
@@ -67,4 +72,12 @@ package struct VolumeStorageSettings: Sendable {
     package var devices = "/dev"
 
     package init() {}
+}
+
+extension PoolTime {
+    fileprivate static func ofSystem() -> PoolTime {
+        var time: timespec = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        return PoolTime(ofFile: Int64(time.tv_sec), milliseconds: Int64(time.tv_nsec) / 1_000_000)
+    }
 }

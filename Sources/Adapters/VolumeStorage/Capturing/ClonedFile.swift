@@ -96,7 +96,7 @@ extension FolderEngine {
         return nil
     }
 
-    private static let basesName = ".bases"
+    static let basesName = ".bases"
 
     fileprivate func bases() throws(StorageStop) -> OpenFolder {
         guard let folder = try openRoot().folder(Self.basesName, make: true) else { throw missing(Self.basesName) }
@@ -108,16 +108,11 @@ extension FolderEngine {
         for name in [BaseRecord.name(for: volume.identity.description), volume.identity.description] { try folder.remove(name) }
     }
 
-    /// Deletes the bases that are old, and all of them if the repository is too full.
-    ///
-    /// - Parameter now: by the clock of the file server.
-    func expireBases(at now: PoolTime) throws(StorageStop) {
-        let root = try openRoot()
-        guard let folder = try root.folder(Self.basesName) else { return }
-        let space = try Space(of: root)
-        for name in try folder.names() {
-            guard let status = try folder.status(of: name), status.isFile else { continue }
-            if space.free < space.reserve || status.changed + BaseRecord.life <= now { try folder.remove(name) }
-        }
+    /// Running machines need the space more.
+    func discardBasesIfFull() throws(StorageStop) {
+        let root: OpenFolder = try openRoot()
+        let space: Space = try Space(of: root)
+        guard space.free < space.reserve, let folder: OpenFolder = try root.folder(Self.basesName) else { return }
+        for name in try folder.names() where try folder.status(of: name)?.isFile == true { try folder.remove(name) }
     }
 }

@@ -33,8 +33,9 @@ struct ThinSnapshot: StillDisk {
 
     func take() throws(StorageStop) {
         let original = "\(lvm.group)/\(volume.file)"
+        let stamp: [String] = LogicalVolumes.tagging(["made": "\(engine.settings.now().seconds)"])
         try lvm.run(
-            ["lvcreate", "--type", "thin", "--setactivationskip", "n", "--permission", "r", "--name", name, original],
+            ["lvcreate", "--type", "thin", "--setactivationskip", "n", "--permission", "r", "--name", name, original] + stamp,
             to: "take a snapshot of \(original)")
     }
 
@@ -93,10 +94,17 @@ extension ThinPoolEngine {
     }
 
     /// Deletes the bases that are old, and all of them if the thin pool is too full.
-    func expireBases(at now: PoolTime) throws(StorageStop) {
+    func expireBases(at now: PoolTime?) throws(StorageStop) {
         let (pool, content) = try requirePool()
         for base in content where base.name.hasPrefix(ThinSnapshot.basePrefix) {
-            if pool.used > Self.fullest || PoolTime(ofFile: base.made) + BaseRecord.life <= now { try removeBase(base.name) }
+            if pool.used > Self.fullest {
+                try removeBase(base.name)
+            } else if let now, let made: PoolTime = base.stamp("made") {
+                if made + BaseRecord.life <= now { try removeBase(base.name) }
+            } else if let now {
+                // Release 0.1.0 has made it.
+                try lvm.tag(base, ["made": "\(now.seconds)"])
+            }
         }
     }
 }

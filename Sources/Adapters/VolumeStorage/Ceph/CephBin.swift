@@ -41,11 +41,11 @@ struct CephBin {
     }
 
     /// The record comes first, so no crash leaves an image that nobody lists.
-    func add(_ volume: VolumePlace, _ image: CephImages.Image, _ note: VolumeNote) throws(StorageStop) {
+    func add(_ volume: VolumePlace, _ image: CephImages.Image, _ note: VolumeNote, at now: PoolTime) throws(StorageStop) {
         var named = note
         named.name = volume.label.name.text
         let allocated = try client.images.allocatedBytes(of: volume.file)
-        let record = Record(image: image.id, note: named, bytes: image.size, allocatedBytes: allocated, deleted: Int64(time(nil)))
+        let record = Record(image: image.id, note: named, bytes: image.size, allocatedBytes: allocated, deleted: now.seconds)
         try object.set(volume.binEntry, to: SmallDocument.encode(record))
         try client.images.rename(volume.file, to: Self.prefix + volume.binEntry)
     }

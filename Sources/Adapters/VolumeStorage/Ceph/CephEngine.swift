@@ -9,7 +9,7 @@ struct CephEngine: StorageEngine {
     /// that above the second one.
     private static let usualAncestors = 8
     private static let mostAncestors = 14
-    private static let draftLife = Duration.seconds(8 * 86_400)
+    private static let draftLife = Duration.seconds(7 * 86_400)
     private static let descriptionsName = "ovm.descriptions"
 
     let place: RepositoryPlace
@@ -188,7 +188,7 @@ struct CephEngine: StorageEngine {
     }
 
     private func fix(_ original: String, for draft: DraftName, _ client: CephClient) throws(StorageStop) {
-        let snapshot = "\(original)@\(CephSnapshotName(.clone, on: settings.server).text)"
+        let snapshot = "\(original)@\(CephSnapshotName(.clone, on: settings.server, at: settings.now()).text)"
         connection.clones.withLock { $0[draft] = snapshot }
         try client.images.takeSnapshot(snapshot)
         try attachments.announceSnapshot(of: original)
@@ -340,7 +340,7 @@ struct CephEngine: StorageEngine {
 
     func stillDisk(of volume: VolumePlace, _ request: StillRequest) throws(StorageStop) -> (any StillDisk)? {
         if request.isInUse { try requireSpace(for: 0) }
-        let name = CephSnapshotName(.capture, on: settings.server, token: request.token)
+        let name = CephSnapshotName(.capture, on: settings.server, at: settings.now(), token: request.token)
         return try CephSnapshot(of: volume.file, name: name, checkedClient(for: volume.file), attachments)
     }
 
@@ -370,7 +370,7 @@ struct CephEngine: StorageEngine {
         try CephSnapshot.discardBases(of: volume.file, client.images)
         // A repeated snapshot deletes its clones a second time.
         if names.contains(CephBin.prefix + volume.binEntry) { try purge(volume.binEntry) }
-        try CephBin(client: client).add(volume, image, note)
+        try CephBin(client: client).add(volume, image, note, at: settings.now())
         return true
     }
 
@@ -389,17 +389,16 @@ struct CephEngine: StorageEngine {
     }
 
     /// One image that fails must not keep the others. The next call tries it again.
-    func expire() throws(StorageStop) {
+    func expire(at now: PoolTime?) throws(StorageStop) {
         let client = try checkedClient()
-        let now = PoolTime(ofFile: Int64(time(nil)))
-        for entry in try CephBin(client: client).expired(after: settings.binTime, at: now) {
-            do throws(StorageStop) { try purge(entry) } catch { continue }
+        if let now {
+            for entry in try CephBin(client: client).expired(after: settings.binTime, at: now) {
+                do throws(StorageStop) { try purge(entry) } catch { continue }
+            }
         }
         let deep = try client.object(deepName).table()
         let rows = try client.images.rows()
-        for row in rows {
-            do throws(StorageStop) { try removeIfOld(row, at: now, client) } catch { continue }
-        }
+        if let now { try removeOld(among: rows, at: now, client) }
         // The next call comes in an hour, and continues the work.
         let deadline = WorkWatch.now() + .seconds(3_000)
         for id in deep.keys where CephLogin.isWord(id) && WorkWatch.now() < deadline {
@@ -413,11 +412,19 @@ struct CephEngine: StorageEngine {
         }
     }
 
-    private func removeIfOld(_ row: CephImages.Row, at now: PoolTime, _ client: CephClient) throws(StorageStop) {
-        if let snapshot = row.snapshot {
-            if let name = CephSnapshotName(text: snapshot), name.end <= now { try client.images.removeSnapshot("\(row.image)@\(snapshot)") }
-        } else if DraftName(row.image) != nil, let made = try client.images.find(row.image)?.made, made + Self.draftLife <= now {
-            _ = try client.images.remove(row.image)
+    private func removeOld(among rows: [CephImages.Row], at now: PoolTime, _ client: CephClient) throws(StorageStop) {
+        let object: CephObject = client.object("ovm.first-sights")
+        var sights: FirstSights = FirstSights(try object.content(), at: now)
+        for row in rows {
+            do throws(StorageStop) {
+                if let snapshot: String = row.snapshot {
+                    guard let name = CephSnapshotName(text: snapshot), name.end <= now else { continue }
+                    try client.images.removeSnapshot("\(row.image)@\(snapshot)")
+                } else if DraftName(row.image) != nil, sights.isOver("\(row.image) \(row.id ?? "")", after: Self.draftLife) {
+                    _ = try client.images.remove(row.image)
+                }
+            } catch { continue }
         }
+        if let record: [UInt8] = try sights.changedRecord() { try record.isEmpty ? object.delete() : object.replace(with: record) }
     }
 }

@@ -13,21 +13,6 @@ struct CephImages {
         let id: String
         let size: Int64
         let parent: Parent?
-        let create_timestamp: String?
-
-        /// The day of the creation. Ceph prints the local time, as in `Fri Jan  1 00:01:04 2027`.
-        var made: PoolTime? {
-            let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-            let words = (create_timestamp ?? "").split(separator: " ")
-            guard words.count == 5, let month = months.firstIndex(of: String(words[1])), let day = Int16(words[2]),
-                let year = Int16(words[4])
-            else { return nil }
-            var date = tm()
-            date.tm_year = Int32(year) - 1_900
-            date.tm_mon = Int32(month)
-            date.tm_mday = Int32(day)
-            return PoolTime(ofFile: Int64(mktime(&date)))
-        }
     }
 
     struct Row: Decodable {

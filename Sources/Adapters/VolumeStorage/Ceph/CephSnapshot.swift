@@ -16,11 +16,11 @@ struct CephSnapshotName: Sendable {
     let server: String
     let token: String
 
-    init(_ purpose: Purpose, on server: ServerID, token: String = String(UInt64.random(in: .min ... .max), radix: 16)) {
+    init(_ purpose: Purpose, on server: ServerID, at now: PoolTime, token: String = String(UInt64.random(in: .min ... .max), radix: 16)) {
         self.purpose = purpose
         self.server = "\(server.number)"
         self.token = token
-        seconds = Int64(time(nil))
+        seconds = now.seconds
     }
 
     /// Nil for the snapshots of an operator.

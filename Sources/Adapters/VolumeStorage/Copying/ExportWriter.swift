@@ -83,7 +83,8 @@ struct ExportWriter: Sendable {
         var sizes: [Int64] = []
         // QEMU fills the last sector.
         for disk in disks { sizes.append(PackageLayout.rounded(try await storage.length(of: disk.place))) }
-        let layout = PackageLayout(recipe.hardware, sizes: sizes, devices: recipe.disks.map(\.device), seconds: Int64(time(nil)))
+        let layout = PackageLayout(
+            recipe.hardware, sizes: sizes, devices: recipe.disks.map(\.device), seconds: storage.settings.now().seconds)
         let draft = try await storage.threads.run { (_) throws(StorageStop) in
             try folder.makeDraft(work.file, as: work.attempt, bytes: layout.firstOffset, sharing: nil).file
         }

@@ -25,11 +25,11 @@ struct FolderBin {
             }
         }
         try location.folder.move(VolumeNote.name(for: location.name), to: entry + Self.ending, in: folder)
-        // The volume may have been renamed.
+        // The note gets its stamp, and the volume may have been renamed.
         do throws(StorageStop) {
             if try folder.note(entry + Self.ending) != note { try write(note, of: entry) }
         } catch {
-            // On a full file system, the entry keeps the former name.
+            // On a full file system, the entry keeps the former name, and `expire` stamps it.
             guard error.failure.kind == .full else { throw error }
         }
         try folder.sync()
@@ -45,8 +45,25 @@ struct FolderBin {
 
     /// Returns nil unless the pool has deleted a volume with this name. The name may come from a client.
     func entry(_ name: String) throws(StorageStop) -> BinEntry? {
-        guard let label = try note(of: name)?.label, let status = try folder.status(of: name), status.isFile else { return nil }
-        return BinEntry(entry: name, label: label, bytes: status.bytes, allocatedBytes: status.allocatedBytes, deleted: status.changed)
+        guard let note = try note(of: name), let label = note.label, let status = try folder.status(of: name), status.isFile else {
+            return nil
+        }
+        let deleted: PoolTime = note.deleted.map { PoolTime(ofFile: $0 / 1_000, milliseconds: $0 % 1_000) } ?? status.changed
+        return BinEntry(entry: name, label: label, bytes: status.bytes, allocatedBytes: status.allocatedBytes, deleted: deleted)
+    }
+
+    /// An entry without a stamp gets one now, because its file has the time of another clock.
+    func expire(after life: Duration, at now: PoolTime) throws(StorageStop) {
+        for name in try entries().map(\.entry) {
+            guard var note: VolumeNote = try note(of: name) else { continue }
+            if let deleted: Int64 = note.deleted {
+                if PoolTime(ofFile: deleted / 1_000) + life <= now { try purge(name) }
+                continue
+            }
+            note.deleted = now.milliseconds
+            // On a full file system, the other entries must still go.
+            do throws(StorageStop) { try write(note, of: name) } catch { continue }
+        }
     }
 
     func purge(_ entry: String) throws(StorageStop) {

@@ -1,11 +1,12 @@
 import AgentPorts
-import Glibc
 import PoolModel
 
 // Deleted volumes move to the folder `.bin`.
 extension FolderEngine {
     /// Drafts without a change for this time belong to nobody. Their servers died, or could not reach the storage when they gave up.
     private static let draftTime: Duration = .seconds(7 * 24 * 3_600)
+    /// The record of `FirstSights`, in the bin.
+    private static let sightsName: String = ".first-sights"
 
     private func openBin() throws(StorageStop) -> FolderBin {
         guard let folder = try openRoot().folder(Self.binName, make: true) else { throw missing(Self.binName) }
@@ -29,6 +30,7 @@ extension FolderEngine {
             try location.folder.status(of: location.name)?.isFile != false
         else { return try location.folder.status(of: location.name) == nil }
         note.name = volume.label.name.text
+        note.deleted = settings.now().milliseconds
         do throws(StorageStop) { try openBin().take(location, as: volume.binEntry, note) } catch {
             // A full file system may have no room for another name in the bin.
             guard error.failure.kind == .full else { throw error }
@@ -61,19 +63,29 @@ extension FolderEngine {
 
     func purge(_ entry: String) throws(StorageStop) { try openBin().purge(entry) }
 
-    func expire() throws(StorageStop) {
-        let (root, bin) = (try openRoot(), try openBin())
-        // The file server's clock sets the times of its files, so it also has to tell the present time.
-        guard futimens(bin.folder.descriptor, nil) == 0 else { throw .system("change \(bin.folder.path)", errno) }
-        guard let now = try root.status(of: Self.binName)?.modified else { return }
-        for entry in try bin.entries() where entry.deleted + settings.binTime <= now { try bin.purge(entry.entry) }
-        try expireBases(at: now)
+    func expire(at now: PoolTime?) throws(StorageStop) {
+        try discardBasesIfFull()
+        guard let now else { return }
+        let root: OpenFolder = try openRoot()
+        let bin: FolderBin = try openBin()
+        try bin.expire(after: settings.binTime, at: now)
+        var sights: FirstSights = FirstSights(try bin.folder.read(Self.sightsName, limit: FirstSights.limit) ?? [], at: now)
+        func removeIfOld(_ name: String, in folder: OpenFolder, of kind: String, after life: Duration) throws(StorageStop) {
+            guard let status: FileStatus = try folder.status(of: name), status.isFile else { return }
+            let state: String = "\(kind)/\(name) \(status.inode) \(status.bytes) \(status.modified.milliseconds)"
+            if sights.isOver(state, after: life) { try folder.remove(name) }
+        }
+        if let bases: OpenFolder = try root.folder(Self.basesName) {
+            for name in try bases.names() { try removeIfOld(name, in: bases, of: Self.basesName, after: BaseRecord.life) }
+        }
         for kind in Self.kinds {
-            guard let folder = try root.folder(kind) else { continue }
-            for draft in try folder.names().compactMap(DraftName.init) {
-                guard let status = try folder.status(of: draft.text), status.modified + Self.draftTime <= now else { continue }
-                try folder.remove(draft.text)
+            guard let folder: OpenFolder = try root.folder(kind) else { continue }
+            for name in try folder.names() where DraftName(name) != nil {
+                try removeIfOld(name, in: folder, of: kind, after: Self.draftTime)
             }
         }
+        guard let record: [UInt8] = try sights.changedRecord() else { return }
+        guard !record.isEmpty else { return try bin.folder.remove(Self.sightsName) }
+        try bin.folder.replace(Self.sightsName, with: record, by: "\(Self.sightsName)-\(settings.server.number)")
     }
 }

@@ -14,6 +14,8 @@ struct VolumeNote: Codable, Hashable, Sendable {
     let kind: String
     /// The SHA-256 of an uploaded or downloaded file.
     var sha256: String?
+    /// In the bin of a folder: the pool's time of the deletion, in milliseconds. Release 0.1.0 neither writes nor reads it.
+    var deleted: Int64?
 
     static func name(for volume: String) -> String { ".\(volume).json" }
 

@@ -1,5 +1,4 @@
 import AgentPorts
-import Glibc
 import PoolModel
 
 /// The changes of a volume group. A value exists only while this server has the lock.
@@ -11,6 +10,8 @@ struct LUNChange {
     let lock: OpenFile
     /// This server, as the tag `maker` of its drafts names it.
     let maker: String
+    /// The pool's time, for stamps.
+    let now: PoolTime
 
     /// Makes a draft that still has the data of deleted disks. Its `DraftName` is a tag, because LVM's names are too short.
     ///
@@ -28,7 +29,7 @@ struct LUNChange {
         let unique = LUNGroup.draftPrefix + String(UInt64.random(in: .min ... .max), radix: 16)
         var command = ["lvcreate", "--type", "linear", "--activate", "n", "--zero", "n", "--wipesignatures", "n", "--name", unique]
         command += ["--extents", "\(LUNGroup.extents(for: bytes))", group.name]
-        try metadata.change(command + LogicalVolumes.tagging(["draft": name.text, "maker": maker]), under: lock)
+        try metadata.change(command + LogicalVolumes.tagging(["draft": name.text, "maker": maker, "made": "\(now.seconds)"]), under: lock)
         guard let volume = try metadata.group()?[unique] else { throw .san("create a disk", "LVM does not list the new volume") }
         return (volume, try OpenFile.device(at: devices.activate(volume, of: group, as: name.text), writable: true))
     }
@@ -58,7 +59,7 @@ struct LUNChange {
     /// Ends a draft or the copy of a move. That of another server keeps its extents, because its writes may wait in multipath.
     func abandon(_ draft: LUNGroup.Volume) throws(StorageStop) {
         if draft.facts["maker"] == maker, try free(draft) { return }
-        try tag(draft, ["draft": "none", "ended": "\(time(nil))"])
+        try tag(draft, ["draft": "none", "ended": "\(now.seconds)"])
         if !draft.name.hasPrefix(LUNGroup.draftPrefix) { try rename(draft, to: LUNGroup.draftPrefix + draft.uuid) }
     }
 

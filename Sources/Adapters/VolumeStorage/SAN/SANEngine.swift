@@ -53,7 +53,7 @@ struct SANEngine: StorageEngine {
 
     private func changing<Value>(_ work: (LUNChange) throws(StorageStop) -> Value) throws(StorageStop) -> Value {
         try locked { (lvm, file) throws(StorageStop) -> Value in
-            try work(LUNChange(group: ownGroup(), metadata: lvm, devices: devices, lock: file, maker: maker))
+            try work(LUNChange(group: ownGroup(), metadata: lvm, devices: devices, lock: file, maker: maker, now: settings.now()))
         }
     }
 
@@ -308,7 +308,7 @@ struct SANEngine: StorageEngine {
             guard found.facts.note?.names(volume.label, of: pool) == true else { return false }
             // A repeated snapshot deletes its clones a second time.
             if let former = change.group.bin.first(where: { $0.name == name }) { try change.remove(former) }
-            try change.tag(found, ["deleted": "\(time(nil))", "name": volume.label.name.text, "draft": "none"])
+            try change.tag(found, ["deleted": "\(change.now.seconds)", "name": volume.label.name.text, "draft": "none"])
             try change.rename(found, to: name)
             return true
         }
@@ -341,24 +341,31 @@ struct SANEngine: StorageEngine {
         }
     }
 
-    func expire() throws(StorageStop) { try expire(at: PoolTime(ofFile: Int64(time(nil)))) }
-
-    func expire(at now: PoolTime) throws(StorageStop) {
-        for volume in try ownGroup().volumes where isExpired(volume, at: now) {
+    func expire(at now: PoolTime?) throws(StorageStop) {
+        for volume in try ownGroup().volumes where isExpired(volume, at: now) || now != nil && lacksStamp(volume) {
             try changing { (change) throws(StorageStop) in
-                guard let found = change.group[volume.name], isExpired(found, at: now) else { return }
-                // Its maker may still write: a copy can be slow, and a clock can be wrong.
+                guard let found = change.group[volume.name] else { return }
+                guard isExpired(found, at: now) else {
+                    if let now, lacksStamp(found) { try change.tag(found, ["made": "\(now.seconds)"]) }
+                    return
+                }
+                // Its maker may still write, because a copy can be slow.
                 if found.facts.binEntry == nil, found.draft != nil { return try change.abandon(found) }
                 try change.free(found)
             }
         }
     }
 
-    private func isExpired(_ volume: LUNGroup.Volume, at now: PoolTime) -> Bool {
-        if let entry = volume.facts.binEntry { return entry.deleted + settings.binTime <= now }
+    /// A draft of release 0.1.0.
+    private func lacksStamp(_ volume: LUNGroup.Volume) -> Bool {
+        volume.name.hasPrefix(LUNGroup.draftPrefix) && volume.facts.stamp("ended") == nil && volume.facts.stamp("made") == nil
+    }
+
+    private func isExpired(_ volume: LUNGroup.Volume, at now: PoolTime?) -> Bool {
+        if let entry = volume.facts.binEntry { return now.map { entry.deleted + settings.binTime <= $0 } ?? false }
         guard volume.name.hasPrefix(LUNGroup.draftPrefix) else { return false }
         if volume.draft == nil, volume.facts["maker"] == maker { return true }
-        let ended: Int64? = volume.facts["ended"].flatMap { Int64($0) }
-        return PoolTime(ofFile: ended ?? volume.facts.made) + Self.draftTime <= now
+        guard let now, let since: PoolTime = volume.facts.stamp("ended") ?? volume.facts.stamp("made") else { return false }
+        return since + Self.draftTime <= now
     }
 }

@@ -307,7 +307,7 @@ struct ThinPoolEngine: StorageEngine {
         guard found.note?.names(volume.label, of: owner) == true else { return false }
         // A repeated snapshot deletes its clones a second time.
         if bin(in: volumes).contains(where: { $0.entry == volume.binEntry }) { try remove(LogicalVolumeName.binPrefix + volume.binEntry) }
-        try lvm.tag(found, ["deleted": "\(time(nil))", "name": volume.label.name.text])
+        try lvm.tag(found, ["deleted": "\(settings.now().seconds)", "name": volume.label.name.text])
         try lvm.run(
             ["lvrename", lvm.group, found.name, LogicalVolumeName.binPrefix + volume.binEntry], to: "delete \(lvm.group)/\(found.name)")
         return true
@@ -328,9 +328,10 @@ struct ThinPoolEngine: StorageEngine {
         if try bin().contains(where: { $0.entry == entry }) { try remove(LogicalVolumeName.binPrefix + entry) }
     }
 
-    func expire() throws(StorageStop) {
-        let now = PoolTime(ofFile: Int64(time(nil)))
-        for entry in try bin() where entry.deleted + settings.binTime <= now { try remove(LogicalVolumeName.binPrefix + entry.entry) }
+    func expire(at now: PoolTime?) throws(StorageStop) {
+        if let now {
+            for entry in try bin() where entry.deleted + settings.binTime <= now { try remove(LogicalVolumeName.binPrefix + entry.entry) }
+        }
         try expireBases(at: now)
     }
 }

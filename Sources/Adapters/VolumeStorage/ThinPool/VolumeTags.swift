@@ -14,6 +14,9 @@ extension LogicalVolumes.Volume {
         return VolumeNote(pool: pool, volume: volume, job: job, name: name, kind: kind)
     }
 
+    /// The pool's time in a tag. LVM's own time is that of a server's clock.
+    func stamp(_ key: String) -> PoolTime? { self[key].flatMap { Int64($0) }.map { PoolTime(ofFile: $0) } }
+
     /// Refuses a volume that this task has not made.
     func findings(as wanted: VolumePlace, of owner: PoolID, job: TaskID) throws(StorageStop) -> StorageFindings {
         guard let note, note.names(wanted.label, of: owner), note.job == job.number else {
