@@ -58,6 +58,77 @@ struct CephTests {
         #expect(found == [2])
     }
 
+    /// The disk after the pool has fenced the first server.
+    private func afterFence(_ place: VolumePlace, isInUse: Bool = false) -> VolumePlace {
+        var later = place
+        later.writers.asOf = LogIndex(10)
+        later.writers.lost = [ServerID(1)]
+        later.writers.isInUse = isInUse
+        return later
+    }
+
+    @Test("each use of a disk first bars the writer of a fenced server")
+    func barsBeforeEachUse() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let web = afterFence(world.web)
+        let size = Mebibytes(12)
+        let scene = try await Scene()
+        func other(_ number: UInt64) -> VolumePlace { VolumePlace(repository: web.repository, file: "v\(number)", label: label(number)) }
+        let operations: [StorageOperation?] = [
+            .copy(other(2), from: web, size: size), .snapshot([VolumeClone(other(3), of: web, size: size, isInUse: false)]),
+            .copy(scene.volume("disks/moved.img"), from: web, size: size), nil, .resize(web, to: size), .delete(web),
+        ]
+        for (index, operation) in operations.enumerated() {
+            let old = try await world.activate(on: world.first, for: .migrationTarget)
+            try send(1, to: old)
+
+            if let operation {
+                #expect(await world.second.perform(operation, as: attempt(UInt64(index) + 5), progress: { _ in }).cause == nil)
+            } else {
+                await (try world.second.capture(CaptureRequest(disks: [.volume(web)], isRunning: false))).end(.release)
+            }
+
+            #expect(throws: StorageStop.self, "use \(index)") { try send(2, to: old) }
+        }
+    }
+
+    @Test("the start on a shared disk bars the fenced server, but no living one, and none that a later state has admitted")
+    func barsOnlyLostSharer() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let third = world.fixture.storage(pool: 4, on: ServerID(3))
+        let fenced = try await world.activate(on: world.first, for: .migrationTarget)
+        let living = try await world.activate(on: third, for: .migrationTarget)
+
+        try await world.second.activate(afterFence(world.web, isInUse: true), for: .migrationTarget)
+
+        #expect(throws: StorageStop.self) { try send(1, to: fenced) }
+        try send(2, to: living)
+
+        var later = world.web
+        later.writers.asOf = LogIndex(11)
+        try await world.first.activate(later, for: .migrationTarget)
+        try await world.second.activate(afterFence(world.web), for: .read)
+        try send(3, to: world.first.engine(for: world.fixture.place).open("web").path)
+    }
+
+    @Test("a writer of release 0.1.0 names no server, so it is barred only while no machine has the disk")
+    func barsNamelessWriter() async throws {
+        let world = try await World()
+        defer { withExtendedLifetime(world) {} }
+        let old = try await world.activate(on: world.first, for: .start)
+        let engine = try #require(world.first.engine(for: world.fixture.place) as? CephEngine)
+        let device = try #require(try engine.connection.attachments.device("web"))
+        try engine.connection.client().record(of: device.image).set(device.address, to: [])
+
+        try await world.second.activate(afterFence(world.web, isInUse: true), for: .read)
+        try send(1, to: old)
+        try await world.second.activate(afterFence(world.web), for: .read)
+
+        #expect(throws: StorageStop.self) { try send(2, to: old) }
+    }
+
     @Test("a barred server gets no new device at a reboot, also when the image has no writer")
     func staysBarred() async throws {
         let world = try await World()

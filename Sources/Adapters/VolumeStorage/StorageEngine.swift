@@ -107,6 +107,9 @@ protocol StorageEngine: Sendable {
     /// `requireNotOutdated` and `activate` in one call, for storage with slow questions.
     func admit(_ volume: VolumePlace, of pool: PoolID, for use: VolumeUse, _ stop: StopSign) throws(StorageStop)
 
+    /// Ends the writes of `volume.writers.lost` for good, if the storage can do that. The volume may be missing.
+    func barLostWriters(of volume: VolumePlace) throws(StorageStop)
+
     /// Refuses a disk that is outdated or cut short.
     func requireSound(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop)
 
@@ -148,6 +151,7 @@ extension StorageEngine {
     func deactivate(_ file: String) throws(StorageStop) {}
     func expire() throws(StorageStop) { try expire(at: settings.provenNow()) }
     func activeFiles() throws(StorageStop) -> [String] { [] }
+    func barLostWriters(of volume: VolumePlace) throws(StorageStop) {}
     func cloneDraft(_ file: String, as attempt: StorageAttempt, of original: VolumePlace) throws(StorageStop) -> Bool { false }
 
     func admit(_ volume: VolumePlace, of pool: PoolID, for use: VolumeUse, _ stop: StopSign) throws(StorageStop) {

@@ -35,6 +35,7 @@ extension VolumeStorage {
         func work(_ place: VolumePlace) -> Work {
             Work(engine: engine(for: place.repository), volume: place, attempt: attempt, progress: progress)
         }
+        try await barLostWriters(before: operation)
         switch operation {
         case .prepare(let place):
             let engine = engine(for: place)

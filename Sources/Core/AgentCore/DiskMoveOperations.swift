@@ -20,7 +20,7 @@ struct DiskMoveOperations {
             guard let disk = transfer(of: move.volumes, task, isWritten: true) else { return nil }
             return .move(isSwitched ? .settle(on: disk.copy, leaving: disk.original) : .settle(on: disk.original, leaving: disk.copy))
         case .remove(let id):
-            guard let volume = state.volumes[id], let place = place(of: volume) else { return nil }
+            guard let volume = state.volumes[id], let place = state.place(of: volume) else { return nil }
             return volume.wasReady ? .delete(place) : .move(.discard(place))
         }
     }
@@ -46,14 +46,10 @@ struct DiskMoveOperations {
     }
 
     private func transfer(of move: VolumeMove, _ task: TaskID, isWritten: Bool) -> DiskTransfer? {
-        guard let old = state.volumes[move.old], let new = state.volumes[move.new], let original = place(of: old),
-            let copy = place(of: new)
+        guard let old = state.volumes[move.old], let new = state.volumes[move.new], let original = state.place(of: old),
+            let copy = state.place(of: new)
         else { return nil }
         return DiskTransfer(
             original: original, copy: copy, size: new.size, isWritten: isWritten, attempt: StorageAttempt(job: task, number: 1))
-    }
-
-    private func place(of volume: Volume) -> VolumePlace? {
-        state.repositories[volume.repository].map { VolumePlace(volume, in: $0.place) }
     }
 }

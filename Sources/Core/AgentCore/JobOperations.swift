@@ -56,7 +56,7 @@ struct JobOperations {
             operation.retention[plan.name] = plan.definition.retention
         }
         if let volume = job.work.disk.flatMap({ state.volumes[$0] }), let repository = state.repositories[volume.repository] {
-            operation.volumes = [.init(place: VolumePlace(volume, in: repository.place), repository: repository.name)]
+            operation.volumes = state.place(of: volume).map { [.init(place: $0, repository: repository.name)] } ?? []
             operation.groupName = volume.group.flatMap { state.groups[$0]?.name }
         }
         guard let id = job.work.machine else { return operation }
@@ -65,9 +65,8 @@ struct JobOperations {
         operation.ownerName = machine.owner.flatMap { state.accounts[$0]?.name }
         operation.groupName = machine.group.flatMap { state.groups[$0]?.name }
         operation.volumes = state.volumes(of: machine).compactMap { volume in
-            state.repositories[volume.repository].map { repository in
-                .init(place: VolumePlace(volume, in: repository.place), repository: repository.name)
-            }
+            guard let repository = state.repositories[volume.repository], let place = state.place(of: volume) else { return nil }
+            return .init(place: place, repository: repository.name)
         }
         if case .operator(_, let account, _)? = state.tasks[job.id]?.principal {
             operation.isLimited = state.accounts[account]?.role != .administrator
@@ -118,10 +117,7 @@ struct JobOperations {
         }
     }
 
-    private func place(of id: VolumeID) -> VolumePlace? {
-        guard let volume = state.volumes[id], let repository = state.repositories[volume.repository] else { return nil }
-        return VolumePlace(volume, in: repository.place)
-    }
+    private func place(of id: VolumeID) -> VolumePlace? { state.volumes[id].flatMap { state.place(of: $0) } }
 }
 
 extension StorageOperation {

@@ -62,6 +62,7 @@ package struct VolumePlace: Hashable, Sendable {
     package let label: VolumeLabel
     /// The size that the pool knows, rounded up. 0 until the volume is complete.
     package var size = Mebibytes.zero
+    package var writers: VolumeWriters = VolumeWriters()
 
     package init(repository: RepositoryPlace, file: String, label: VolumeLabel) {
         self.label = label

@@ -21,12 +21,11 @@ struct VolumeActivation: Sendable {
         async throws(VolumeError)
     {
         for disk in disks {
-            guard let volume = state.volumes.at(disk.path), let place = state.repositories[volume.repository]?.place,
-                place.kind.needsActivation
+            guard let volume = state.volumes.at(disk.path), let place = state.place(of: volume), place.repository.kind.needsActivation
             else { continue }
             let use = Self.use(of: disk.access, isNewWriter: writer != nil, isArriving: isArriving)
             if use == .start, let writer { try await requirePlacement(of: writer) }
-            try await volumes.activate(VolumePlace(volume, in: place), for: use)
+            try await volumes.activate(place, for: use)
         }
     }
 

@@ -30,6 +30,7 @@ extension VolumeStorage: CapturePort {
             return Moments.Source(path: path, volume: nil, isInUse: request.isRunning, allowedDiskPaths: request.allowedDiskPaths)
         case .volume(let place):
             let engine = engine(for: place.repository)
+            try engine.barLostWriters(of: place)
             try engine.requireSound(place, of: pool)
             return Moments.Source(path: place.path, volume: (place, engine), isInUse: request.isRunning)
         }

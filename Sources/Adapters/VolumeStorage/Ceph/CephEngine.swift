@@ -239,7 +239,28 @@ struct CephEngine: StorageEngine {
         let image = try client.images.require(volume.file)
         try requireNotOutdated(volume, of: pool, note: readNote(image, client))
         try stop.check()
-        _ = try attach(volume.file, image, for: use, client)
+        if use != .start { try barLostWriters(of: volume, image, client) }
+        _ = try attach(volume.file, image, for: use, asOf: volume.writers.asOf, client)
+    }
+
+    func barLostWriters(of volume: VolumePlace) throws(StorageStop) {
+        guard !volume.writers.lost.isEmpty, CephLogin.isWord(volume.file) else { return }
+        let client: CephClient = try checkedClient()
+        if let image: CephImages.Image = try client.images.find(volume.file) { try barLostWriters(of: volume, image, client) }
+    }
+
+    private func barLostWriters(of volume: VolumePlace, _ image: CephImages.Image, _ client: CephClient) throws(StorageStop) {
+        guard !volume.writers.lost.isEmpty else { return }
+        let writers: CephWriters = CephWriters(of: image.id, client)
+        let own: CephDevice? = try attachments.device(volume.file)
+        let lost: [String] = try writers.lost(by: volume.writers, of: owner, except: own)
+        guard !lost.isEmpty else { return }
+        try writers.bar(lost)
+        // As at a start, an idle device is replaced by one whose map has the blocklist.
+        if let own, try !writers.include(own), try attachments.detach(volume.file, isRequired: false) != nil {
+            _ = try attachments.attach(volume.file, image, client)
+        }
+        try writers.forget(lost)
     }
 
     func open(_ file: String) throws(StorageStop) -> OpenFile { try OpenFile.device(at: attach(file, for: .read), writable: false) }
@@ -249,10 +270,13 @@ struct CephEngine: StorageEngine {
         return try attach(file, client.images.require(file), for: use, client)
     }
 
-    private func attach(_ file: String, _ image: CephImages.Image, for use: VolumeUse, _ client: CephClient) throws(StorageStop) -> String {
+    private func attach(_ file: String, _ image: CephImages.Image, for use: VolumeUse, asOf index: LogIndex = .zero, _ client: CephClient)
+        throws(StorageStop) -> String
+    {
         let writers = CephWriters(of: image.id, client)
         if use == .start {
-            let barred = try writers.bar(except: attachments.device(file))
+            let barred: [String] = try writers.others(than: attachments.device(file))
+            try writers.bar(barred)
             // A new device has the map with the blocklist. Each OSD fetches that map before it serves the device.
             if !barred.isEmpty, let former = try attachments.detach(file, isRequired: true) { try writers.remove(former) }
             // The records go last, so that a repeated call replaces the device too.
@@ -263,7 +287,8 @@ struct CephEngine: StorageEngine {
             throw .other("Another server has taken over the disk \(file). Check the pool (`ovm pool status`).")
         }
         let device = try attachments.attach(file, image, client)
-        if use != .read { try writers.add(device) }
+        let origin: CephWriters.Origin = CephWriters.Origin(pool: owner.description, server: settings.server.number, index: index.number)
+        if use != .read { try writers.add(device, from: origin) }
         return attachments.path(of: device)
     }
 

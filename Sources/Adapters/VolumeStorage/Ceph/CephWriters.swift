@@ -1,5 +1,15 @@
+import PoolModel
+
 /// The addresses that may write to one image. Ceph's exclusive lock is no fence: two writers just take turns.
 struct CephWriters {
+    /// The value of a record. Release 0.1.0 leaves it empty, and does not read it.
+    struct Origin: Codable {
+        let pool: String
+        let server: UInt64
+        /// The index of the state by which the server has admitted the writer.
+        let index: UInt64
+    }
+
     /// Ten years. Ceph's default ends after an hour.
     private static let barredSeconds = "315360000"
 
@@ -8,9 +18,9 @@ struct CephWriters {
     init(of image: String, _ client: CephClient) { record = client.record(of: image) }
 
     /// Must end before the first write.
-    func add(_ device: CephDevice) throws(StorageStop) {
+    func add(_ device: CephDevice, from origin: Origin) throws(StorageStop) {
         guard Self.isAddress(device.address) else { throw CephAnswer.unreadable }
-        try record.set(device.address, to: [])
+        try record.set(device.address, to: SmallDocument.encode(origin))
     }
 
     /// Must begin after the detachment.
@@ -22,19 +32,32 @@ struct CephWriters {
         try record.table().keys.filter { $0 != own?.address && Self.isAddress($0) }
     }
 
-    /// Puts the other writers on Ceph's blocklist, and returns their addresses.
-    func bar(except own: CephDevice?) throws(StorageStop) -> [String] {
-        let addresses = try others(than: own)
+    /// The other writers that belong to lost servers. One whose server is unknown counts only while no machine has the image.
+    func lost(by facts: VolumeWriters, of pool: PoolID, except own: CephDevice?) throws(StorageStop) -> [String] {
+        var addresses: [String] = []
+        for (address, value) in try record.table() where address != own?.address && Self.isAddress(address) {
+            if let origin: Origin = SmallDocument.decode(Origin.self, value), origin.pool == pool.description {
+                if facts.lost.contains(ServerID(origin.server)), origin.index <= facts.asOf.number { addresses.append(address) }
+            } else if !facts.isInUse {
+                addresses.append(address)
+            }
+        }
+        return addresses
+    }
+
+    /// Puts writers on Ceph's blocklist.
+    func bar(_ addresses: [String]) throws(StorageStop) {
         for address in addresses {
             let answer = record.client.run(.ceph, ["osd", "blocklist", "add", address, Self.barredSeconds])
             try answer.require(to: "blocklist the disk's former writer \(address)")
         }
-        return addresses
     }
 
     func forget(_ barred: [String]) throws(StorageStop) {
         for address in barred { try record.remove(address) }
     }
+
+    func include(_ device: CephDevice) throws(StorageStop) -> Bool { try record.table()[device.address] != nil }
 
     /// Whether the image has writers, and this device is none of them.
     func haveReplaced(_ device: CephDevice) throws(StorageStop) -> Bool {

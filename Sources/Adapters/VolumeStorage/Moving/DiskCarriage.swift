@@ -97,6 +97,7 @@ private struct DiskSender: Sendable {
 
     private func original() throws(StorageStop) -> OpenFile {
         let engine = storage.engine(for: disk.original.repository)
+        try engine.barLostWriters(of: disk.original)
         try engine.requireSound(disk.original, of: storage.pool)
         return try engine.open(disk.original.file)
     }
