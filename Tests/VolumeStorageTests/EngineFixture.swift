@@ -43,6 +43,7 @@ struct FolderFixture: EngineFixture {
 
 struct ThinPoolFixture: EngineFixture {
     let lvm: StandInLVM
+    let mapper = LoopMapper()
 
     init() throws { lvm = try StandInLVM() }
 
@@ -51,6 +52,7 @@ struct ThinPoolFixture: EngineFixture {
     func storage(pool: UInt64, _ change: (inout VolumeStorageSettings) -> Void) -> VolumeStorage {
         Scene.storage(pool: pool) { settings in
             lvm.settings(&settings)
+            settings.thinMapper = mapper
             settings.runFolder = lvm.folder.path + "/run"
             settings.captureFolder = lvm.folder.path + "/captures"
             change(&settings)

@@ -25,7 +25,7 @@ struct PretendedImages: ImageWork {
     /// Called with the name of each package.
     var inspecting: @Sendable (String) async -> Void = { _ in }
 
-    init(converting: @escaping @Sendable (String) async throws(VolumeError) -> Void = { write("raw", to: $0) }) {
+    init(converting: @escaping @Sendable (String) async throws(VolumeError) -> Void = { put("raw", at: $0) }) {
         self.converting = converting
     }
 
@@ -40,6 +40,8 @@ struct PretendedImages: ImageWork {
             throw VolumeError(.other, "It is a disk image. Use `ovm disk import`.")
         }
     }
+
+    func length(of member: PackageMember, in path: String) async throws(VolumeError) -> Int64 { member.size.bytes(holding: member.length) }
 
     func convert(
         _ member: PackageMember, of path: String, to draft: String, through scratch: String?, bytesPerSecond: Int64,
@@ -111,6 +113,13 @@ func label(_ number: UInt64) -> VolumeLabel {
 func attempt(_ job: UInt64, _ number: Int = 1) -> StorageAttempt { StorageAttempt(job: TaskID(job), number: number) }
 
 func write(_ text: String, to path: String) { _ = FileManager.default.createFile(atPath: path, contents: Data(text.utf8)) }
+/// Makes a file, or writes to the beginning of a device.
+func put(_ text: String, at path: String) {
+    let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+    _ = Glibc.write(descriptor, text, text.utf8.count)
+    close(descriptor)
+}
+
 func read(_ path: String) -> String? { FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) } }
 func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 

@@ -59,18 +59,11 @@ package struct DiskImageTool: Sendable {
     ) async throws(VolumeError) {
         try await threads.run { (stop) throws(VolumeError) in
             let source = try OpenImage(path, name: member.name)
-            let file = ForeignBytes(source, name: member.name)
-            let image =
-                try member.isPacked
-                ? PackageReader(of: file, limits, isRaw: member.format == .raw) { stop.isOff }.bytes(of: member)
-                : file.part(at: member.offset, length: member.length, name: member.name)
+            let image = try self.image(of: member, in: source, stop)
             // The file must still be the one that was inspected. Any bytes are raw data.
             let header = member.format == .raw ? nil : try ImageHeader(of: image)
             if let header, header.format != member.format { throw image.wasChanged }
-            // The copy of a GPT is in the last sector, so the disk keeps its exact length. An empty disk has only a size.
-            let exact = ((header?.bytes ?? member.length) + 511) / 512 * 512
-            let bytes = Mebibytes(roundingUp: exact) == member.size ? exact : Int64(member.size.count) << 20
-            let target = try DraftFile(draft, bytes: member.isCD ? member.length : bytes)
+            let target = try DraftFile(draft, bytes: member.isCD ? member.length : Self.length(of: member, header))
             if member.needsScratch {
                 guard let scratch else { preconditionFailure("a packed image needs a place for its copy") }
                 let copy = try DraftFile(scratch, bytes: (member.length + 511) / 512 * 512)
@@ -90,6 +83,27 @@ package struct DiskImageTool: Sendable {
             }
             target.keep()
         }
+    }
+
+    /// The exact length of the disk that `convert` makes. A block device must have it from the beginning.
+    package func length(of member: PackageMember, in path: String) async throws(VolumeError) -> Int64 {
+        guard member.format != .raw else { return Self.length(of: member, nil) }
+        return try await threads.run { (stop) throws(VolumeError) in
+            let source: OpenImage = try OpenImage(path, name: member.name)
+            return Self.length(of: member, try ImageHeader(of: try self.image(of: member, in: source, stop)))
+        }
+    }
+
+    /// The copy of a GPT is in the last sector, so the disk keeps its exact length. An empty disk has only a size.
+    private static func length(of member: PackageMember, _ header: ImageHeader?) -> Int64 {
+        let exact: Int64 = ((header?.bytes ?? member.length) + 511) / 512 * 512
+        return Mebibytes(roundingUp: exact) == member.size ? exact : Int64(member.size.count) << 20
+    }
+
+    private func image(of member: PackageMember, in source: OpenImage, _ stop: StopSign) throws(VolumeError) -> ForeignBytes {
+        let file: ForeignBytes = ForeignBytes(source, name: member.name)
+        guard member.isPacked else { return try file.part(at: member.offset, length: member.length, name: member.name) }
+        return try PackageReader(of: file, limits, isRaw: member.format == .raw) { stop.isOff }.bytes(of: member)
     }
 
     private func unpack(

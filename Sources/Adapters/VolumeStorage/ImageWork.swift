@@ -10,6 +10,9 @@ package protocol ImageWork: Sendable {
     /// Refuses a file that is no complete raw disk, or no complete ISO file.
     func requireKnownData(in path: String, name: String, isCD: Bool) async throws(VolumeError)
 
+    /// The exact length of the disk that `convert` makes.
+    func length(of member: PackageMember, in path: String) async throws(VolumeError) -> Int64
+
     /// Converts one disk image of a package to raw data.
     ///
     /// - Parameters:

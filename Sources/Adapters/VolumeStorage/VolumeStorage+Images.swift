@@ -16,12 +16,13 @@ extension VolumeStorage {
                     try self.soundPackages.require(digest, of: try source.open(package.file), as: package, stop)
                 }
             }
+            let bytes: Int64 = try await draftLength(of: member, in: package, for: work)
             let (path, draft, scratch) = try await threads.run { (_) throws(StorageStop) in
                 let package = try source.open(package.file)
                 try work.engine.requireSpace(for: min(member.length, member.size.bytes, try package.length()))
                 if member.needsScratch { try work.engine.discard(copy, as: work.attempt) }
                 let scratch = member.needsScratch ? try work.engine.draftPath(copy, as: work.attempt, bytes: member.length) : nil
-                return (package.path, try work.engine.draftPath(work.file, as: work.attempt, bytes: member.size.bytes), scratch)
+                return (package.path, try work.engine.draftPath(work.file, as: work.attempt, bytes: bytes), scratch)
             }
             var failure: StorageStop?
             do throws(StorageStop) {
@@ -34,6 +35,17 @@ extension VolumeStorage {
             if scratch != nil { await discard(work, draftOf: copy) }
             if let failure { throw failure }
             return nil
+        }
+    }
+
+    /// A file gets its length from the conversion.
+    private func draftLength(of member: PackageMember, in package: VolumePlace, for work: Work) async throws(StorageStop) -> Int64 {
+        guard !work.volume.repository.kind.hasFiles, !member.isCD else { return member.size.bytes }
+        let path: String = try await threads.run { (_) throws(StorageStop) in
+            try self.engine(for: package.repository).open(package.file).path
+        }
+        do throws(VolumeError) { return try await images.length(of: member, in: path) } catch {
+            throw Task.isCancelled ? .cancelled : .failed(error)
         }
     }
 

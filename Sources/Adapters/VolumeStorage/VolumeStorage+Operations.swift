@@ -182,7 +182,8 @@ extension VolumeStorage {
             try await threads.run { (stop) throws(StorageStop) in
                 if sibling != nil, try work.engine.cloneDraft(work.file, as: work.attempt, of: original) { return }
                 try source.requireSound(original, of: self.pool)
-                let bytes = sibling == nil ? size.bytes(holding: try source.open(original.file).length()) : size.bytes
+                let isCopied: Bool = sibling == nil || repository.kind.isThick
+                let bytes = isCopied ? size.bytes(holding: try source.open(original.file).length()) : size.bytes
                 let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: bytes, sharing: sibling)
                 if draft.isShared { return }
                 let original = try source.open(original.file)

@@ -39,6 +39,8 @@ package struct VolumeStorageSettings: Sendable {
     var sanConfiguration = "/etc"
     /// Replaces the device mapper in tests.
     var lunMapper: (any LUNMapper)?
+    /// Tests replace the device mapper.
+    var thinMapper: any ThinMapper = KernelThinMapper()
     /// Nil if the hypervisor is simulated. Its guests have no devices.
     package var dmsetup: String?
     /// The folder with `rbd`, `rados` and `ceph`.

@@ -62,6 +62,8 @@ package struct VolumePlace: Hashable, Sendable {
     package let label: VolumeLabel
     /// The size that the pool knows, rounded up. 0 until the volume is complete.
     package var size = Mebibytes.zero
+    /// Whether LVM may give a new disk a length that is no multiple of its extents. An agent of release 0.1.0 would show another length.
+    package var keepsExactLength: Bool = false
     package var writers: VolumeWriters = VolumeWriters()
 
     package init(repository: RepositoryPlace, file: String, label: VolumeLabel) {

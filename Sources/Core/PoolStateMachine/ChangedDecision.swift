@@ -19,9 +19,13 @@ struct ChangedDecision: Sendable {
     /// After a recovery, machines wait until a server has compared their descriptions with the pool.
     static let recoveryAwaitsDescriptions: ChangedDecision = ChangedDecision(format: 2)
 
+    /// A disk in LVM keeps its exact length. An agent of format 1 would show whole extents, and would enlarge a disk without its length.
+    static let lengthIsExactInLVM: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
+        .lengthIsExactInLVM,
     ]
 
     /// The first format with the new decision.

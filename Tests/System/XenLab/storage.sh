@@ -118,6 +118,14 @@ lives slow /nfs/slow '/nfs/slow/disks /nfs/slow/.bin'
 step "a disk is copied from NFS to the thin pool" 'pool disk create old --size 40M --repository slow
   in_dom0 "echo moved | dd of=$(path old) bs=512 conv=sync,notrunc,fsync 2>/dev/null"
   pool disk clone old new --repository thin; begins new moved; pool disk delete old; path new'
+# has_sectors DISK COUNT
+has_sectors() { in_dom0 "[ \$(cat $(path "$1") | wc -c) = $(($2 * 512)) ]"; }
+step "a thin disk keeps its exact length" 'pool disk create odd --size 5M --repository slow; pool disk clone odd odd-a --repository thin
+  has_sectors odd-a 10240; pool vm disk attach guest odd-a; rests guest; writes odd; seen 5
+  pool disk clone odd-a odd-b; has_sectors odd-b 10240; begins odd-b odd
+  pool disk resize odd-a --size 10M; until_true $PATIENCE "writes odd-again; seen 10"; pool vm disk detach guest xvda; rests guest
+  pool disk delete odd-b; pool disk restore odd-b; has_sectors odd-b 10240; pool disk delete odd odd-a odd-b
+  in_dom0 "until_true 60 \"! grep -q ovm_thin /sys/block/dm-*/dm/name\"; [ ! -L /dev/vg0/odd-a ]"'
 step "the check finds nothing" 'pool storage check; pool storage check -o json | python3 -c "
 import json, sys
 found = json.load(sys.stdin)[\"repositories\"]

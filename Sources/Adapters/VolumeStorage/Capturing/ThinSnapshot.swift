@@ -25,18 +25,27 @@ struct ThinSnapshot: StillDisk {
 
     private var lvm: LogicalVolumes { engine.lvm }
     private var name: String { Self.prefix + token }
-    var path: String { "\(engine.settings.devices)/\(lvm.group)/\(name)" }
+    private var wholePath: String { engine.shortVolumes.path(of: name) }
+    var path: String { engine.settings.thinMapper.device(over: wholePath) ?? wholePath }
     var dependsOnPlacement: Bool { false }
     var layout: OpenFile? { nil }
 
     static func base(of volume: VolumeLabel) -> String { basePrefix + volume.identity.description.filter { $0 != "-" } }
 
     func take() throws(StorageStop) {
-        let original = "\(lvm.group)/\(volume.file)"
+        let original = "\(lvm.group)/\(engine.shortVolumes.nameInLVM(of: volume.file))"
         let stamp: [String] = LogicalVolumes.tagging(["made": "\(engine.settings.now().seconds)"])
         try lvm.run(
             ["lvcreate", "--type", "thin", "--setactivationskip", "n", "--permission", "r", "--name", name, original] + stamp,
             to: "take a snapshot of \(original)")
+    }
+
+    /// The length is read after the snapshot, so that a resize cannot cut off any data.
+    func finish() throws(StorageStop) {
+        guard engine.shortVolumes.nameInLVM(of: volume.file) != volume.file else { return }
+        let length: Int64 = try engine.require(volume.file).length
+        guard try length < OpenFile.device(at: wholePath, writable: false).length() else { return }
+        try engine.settings.thinMapper.map(length, of: wholePath, isWritable: false)
     }
 
     func survey(bytes: Int64, comparing: Bool, _ stop: StopSign) throws(StorageStop) -> PieceSurvey {
@@ -60,6 +69,7 @@ struct ThinSnapshot: StillDisk {
     func keep(_ stamps: [Int64], bytes: Int64) throws(StorageStop) {
         let base = Self.base(of: volume.label)
         try discardBase()
+        try engine.settings.thinMapper.unmap(wholePath)
         try lvm.run(["lvrename", lvm.group, name, "\(base)-\(token)"], to: "keep \(lvm.group)/\(name)")
         try BaseRecord(proof: "\(base)-\(token)", bytes: bytes, stamps: stamps).write(for: base, in: .local(engine.settings.captureFolder))
         // The volume may have been deleted meanwhile.

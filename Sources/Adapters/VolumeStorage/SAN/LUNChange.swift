@@ -29,6 +29,7 @@ struct LUNChange {
         let unique = LUNGroup.draftPrefix + String(UInt64.random(in: .min ... .max), radix: 16)
         var command = ["lvcreate", "--type", "linear", "--activate", "n", "--zero", "n", "--wipesignatures", "n", "--name", unique]
         command += ["--extents", "\(LUNGroup.extents(for: bytes))", group.name]
+        if !bytes.isMultiple(of: LUNGroup.extentBytes) { command += LogicalVolumes.tagging(["length": "\(bytes)"]) }
         try metadata.change(command + LogicalVolumes.tagging(["draft": name.text, "maker": maker, "made": "\(now.seconds)"]), under: lock)
         guard let volume = try metadata.group()?[unique] else { throw .san("create a disk", "LVM does not list the new volume") }
         return (volume, try OpenFile.device(at: devices.activate(volume, of: group, as: name.text), writable: true))
@@ -36,6 +37,12 @@ struct LUNChange {
 
     func tag(_ volume: LUNGroup.Volume, _ values: KeyValuePairs<String, String>) throws(StorageStop) {
         try metadata.change(["lvchange", path(volume)] + LogicalVolumes.tagging(values, replacing: volume.facts.tags), under: lock)
+    }
+
+    /// - Parameter length: nil for all extents.
+    func setLength(_ length: Int64?, of volume: LUNGroup.Volume) throws(StorageStop) {
+        let exact: Int64? = length.flatMap { $0.isMultiple(of: LUNGroup.extentBytes) ? nil : $0 }
+        if let value: String = volume.facts.changedTag(forLength: exact) { try tag(volume, ["length": value]) }
     }
 
     /// LVM never renames to a name that exists.

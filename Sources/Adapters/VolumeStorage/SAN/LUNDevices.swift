@@ -80,7 +80,7 @@ struct LUNDevices: Sendable {
             gone.remove(name)
             if volume.name.hasPrefix(LogicalVolumeName.binPrefix) {
                 try remove(name)
-            } else if bytes < volume.facts.bytes {
+            } else if bytes < volume.facts.length {
                 try lock.holding { (_) throws(StorageStop) in
                     guard sizes[name] != nil else { return }
                     try map(volume, of: group)
@@ -105,9 +105,26 @@ struct LUNDevices: Sendable {
             throw .other("The logical volume \(volume.name) is not linear, so the pool cannot use it. Choose another disk.")
         }
         // Another thread may have read newer metadata.
-        guard (sizes[name(of: volume)] ?? 0) <= volume.facts.bytes else { return }
+        guard (sizes[name(of: volume)] ?? 0) <= volume.facts.length else { return }
+        try map(volume.facts.length, of: volume, group)
+    }
+
+    /// Gives the device of a complete draft its exact length. It stays under the new name if it is open.
+    func shorten(_ volume: LUNGroup.Volume, of group: LUNGroup, to length: Int64) throws(StorageStop) {
+        try lock.holding { (_) throws(StorageStop) in
+            if sizes[name(of: volume)] ?? 0 > length { try map(length, of: volume, group) }
+        }
+    }
+
+    private func map(_ length: Int64, of volume: LUNGroup.Volume, _ group: LUNGroup) throws(StorageStop) {
         func offset(_ extent: Int64) -> Int64 { group.start + extent * LUNGroup.extentBytes }
-        let ranges = volume.runs.map { offset($0.lowerBound)..<offset($0.upperBound) }
+        var ranges: [Range<Int64>] = []
+        var left: Int64 = length
+        for run in volume.runs where left > 0 {
+            let count: Int64 = min(left, offset(run.upperBound) - offset(run.lowerBound))
+            ranges.append(offset(run.lowerBound)..<offset(run.lowerBound) + count)
+            left -= count
+        }
         // With LVM's form of the UUID, LVM does not scan the guest's data, and `DiskResolver` tells the volumes apart.
         try mapper.map(name(of: volume), uuid: "LVM-\(group.uuid)\(volume.uuid)", to: ranges, ofLUN: wwid)
     }

@@ -55,10 +55,19 @@ struct KernelLUNMapper: LUNMapper {
         return table
     }
 
+    /// The kernel refuses a table that ends within a block of the device below it.
+    ///
+    /// - Parameter folder: the folder of that device in sysfs.
+    static func wholeBlocks(_ bytes: Int64, ofDevice folder: String) -> Int64 {
+        let block: Int64 = max(512, SystemFile.line("\(folder)/queue/logical_block_size").flatMap { Int64($0) } ?? 512)
+        return (bytes + block - 1) / block * block
+    }
+
     func map(_ name: String, uuid: String, to ranges: [Range<Int64>], ofLUN wwid: String) throws(StorageStop) {
         let action = "make the device \(name)"
         guard let block = block(ofLUN: wwid), let number = value("dev", of: block) else { throw .san(action, "its LUN is not connected") }
-        let table = Self.table(of: ranges, on: number)
+        let whole: [Range<Int64>] = ranges.map { $0.lowerBound..<Self.wholeBlocks($0.upperBound, ofDevice: "\(system)/block/\(block)") }
+        let table = Self.table(of: whole, on: number)
         let dmsetup = SANProgram.dmsetup
         if sizes()[name] == nil {
             try dmsetup.output(["create", name, "--uuid", uuid] + Self.withoutUdev, input: table, to: action)

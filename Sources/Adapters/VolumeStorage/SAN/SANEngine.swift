@@ -200,6 +200,7 @@ struct SANEngine: StorageEngine {
         if let found = group[volume.file] { return try found.facts.findings(as: volume, of: pool, job: attempt.job) }
         let name = DraftName(volume.file, attempt)
         guard let draft = (group.drafts + group.bin).first(where: { $0.draft == name }) else { throw .cancelled }
+        let exact: Int64? = volume.keepsExactLength ? draft.facts.length(publishedWith: size) : nil
         try extend(draft, to: size.bytes, for: volume.file, as: attempt)
         // Without a device only the array's cache can have data, and a flush of any volume empties it.
         let hasDevice = devices.files.contains(name.text)
@@ -208,9 +209,12 @@ struct SANEngine: StorageEngine {
             if let found = change.group[volume.file] { return try found.facts.findings(as: volume, of: pool, job: attempt.job) }
             let complete = try current(draft, in: change.group)
             try stop.check()
+            let length: Int64 = exact ?? complete.facts.bytes
+            try change.setLength(length, of: complete)
             try change.tag(complete, VolumeNote(volume.label, of: pool, job: attempt.job).tags)
+            if length < complete.facts.bytes { try devices.shorten(complete, of: change.group, to: length) }
             try change.rename(complete, to: volume.file)
-            return StorageFindings(size: Mebibytes(roundingUp: complete.facts.bytes))
+            return StorageFindings(size: Mebibytes(roundingUp: length))
         }
     }
 
@@ -263,7 +267,7 @@ struct SANEngine: StorageEngine {
         return try changing { (change) throws(StorageStop) -> StorageFindings in
             let found = try require(volume.file, in: change.group)
             try change.tag(found, VolumeNote(volume.label, of: pool, job: attempt.job).tags)
-            return StorageFindings(size: Mebibytes(roundingUp: found.facts.bytes))
+            return StorageFindings(size: Mebibytes(roundingUp: found.facts.length))
         }
     }
 
@@ -272,11 +276,20 @@ struct SANEngine: StorageEngine {
         let found = try require(volume.file, in: group)
         guard found.facts.note?.names(volume.label, of: pool) == true else { throw .foreign(volume.path) }
         try abandonDrafts(in: group) { $0.volume == volume.file && !attempt.isBefore($0.attempt) }
+        func setLength() throws(StorageStop) {
+            try changing { (change) throws(StorageStop) in try change.setLength(size.bytes, of: current(found, in: change.group)) }
+        }
+        // Other servers follow each step, and a device never becomes shorter. So no step may show more than the new length.
+        let isShort: Bool = found.facts.length < found.facts.bytes
+        let isGrowing: Bool = found.facts.length < size.bytes
+        let needsTag: Bool = !size.bytes.isMultiple(of: LUNGroup.extentBytes) || found.facts.changedTag(forLength: nil) != nil
+        if isGrowing, !isShort, needsTag, volume.keepsExactLength { try setLength() }
         try extend(found, to: size.bytes, for: volume.file, as: attempt)
+        if isGrowing, isShort { try setLength() }
         let former = devices.sizes
         let grown = try ownGroup()
         try devices.update(former, from: grown)
-        return StorageFindings(size: Mebibytes(roundingUp: try current(found, in: grown).facts.bytes))
+        return StorageFindings(size: Mebibytes(roundingUp: try current(found, in: grown).facts.length))
     }
 
     func survey() throws(StorageStop) -> RepositorySurvey { RepositorySurvey(files: try ownGroup().volumes.compactMap(\.facts.storedFile)) }

@@ -14,6 +14,10 @@ struct LogicalVolumes: Sendable {
         let tags: Set<String>
         /// Seconds since 1970.
         let made: Int64
+        /// Whether LVM has it under another name. See `ShortVolumes`.
+        var isShort: Bool = false
+
+        var nameInLVM: String { isShort ? ShortVolumes.prefix + name : name }
 
         /// The smallest value of the tag `ovm-KEY=VALUE`. Two servers may have set it at the same moment.
         subscript(key: String) -> String? {
@@ -46,7 +50,7 @@ struct LogicalVolumes: Sendable {
     }
 
     func tag(_ volume: Volume, _ values: KeyValuePairs<String, String>) throws(StorageStop) {
-        let path = "\(group)/\(volume.name)"
+        let path = "\(group)/\(volume.nameInLVM)"
         try run(["lvchange"] + Self.tagging(values, replacing: volume.tags) + [path], to: "tag \(path)")
     }
 
@@ -117,8 +121,10 @@ struct LogicalVolumes: Sendable {
     }
 
     private static func volume(_ row: Report.Row) -> Volume {
-        Volume(
-            name: row.lv_name, bytes: Int64(row.lv_size) ?? 0, used: Double(row.data_percent) ?? 0,
-            tags: Set(row.lv_tags.split(separator: ",").map(String.init)), made: Int64(row.lv_time) ?? 0)
+        let isShort: Bool = row.lv_name.hasPrefix(ShortVolumes.prefix)
+        return Volume(
+            name: String(row.lv_name.dropFirst(isShort ? ShortVolumes.prefix.count : 0)), bytes: Int64(row.lv_size) ?? 0,
+            used: Double(row.data_percent) ?? 0,
+            tags: Set(row.lv_tags.split(separator: ",").map(String.init)), made: Int64(row.lv_time) ?? 0, isShort: isShort)
     }
 }

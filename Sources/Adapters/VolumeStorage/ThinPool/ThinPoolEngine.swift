@@ -22,6 +22,8 @@ struct ThinPoolEngine: StorageEngine {
         lvm = LogicalVolumes(program: settings.lvm, group: words.first ?? "", pool: words.dropFirst().joined(separator: "/"))
     }
 
+    var shortVolumes: ShortVolumes { ShortVolumes(lvm: lvm, settings: settings) }
+
     // MARK: The repository
 
     /// A look waits for the lock of LVM, which each change of a volume holds.
@@ -67,6 +69,8 @@ struct ThinPoolEngine: StorageEngine {
         guard let (pool, content) = try thinPool(), identity(of: pool) == place.identity,
             pool["pool"] ?? owner.description == owner.description
         else { return nil }
+        // The other disks stay usable. The next use of that disk reports the failure.
+        _ = Result { () throws(StorageStop) in try shortVolumes.show(content) }
         let capacity = Mebibytes(Int(pool.bytes >> 20))
         let step = max(1, capacity.count / 128)
         let free = Int(Double(capacity.count) * (100 - pool.used) / 100)
@@ -138,6 +142,7 @@ struct ThinPoolEngine: StorageEngine {
     }
 
     func remove(_ name: String) throws(StorageStop) {
+        try settings.thinMapper.unmap(shortVolumes.path(of: name))
         try lvm.run(["lvremove", "--yes", "\(lvm.group)/\(name)"], to: "delete \(lvm.group)/\(name)")
     }
 
@@ -155,7 +160,14 @@ struct ThinPoolEngine: StorageEngine {
                     lvm.pool, lvm.group,
                 ], to: "create the disk \"\(file)\"")
         }
-        return VolumeDraft(file: try openDevice(name, O_RDWR), isShared: original != nil)
+        let device: OpenFile = try openDevice(name, O_RDWR)
+        if original == nil, bytes > 0, try bytes < device.length() { try tagDraft(name, length: bytes) }
+        return VolumeDraft(file: device, isShared: original != nil)
+    }
+
+    private func tagDraft(_ name: String, length: Int64) throws(StorageStop) {
+        let path: String = "\(lvm.group)/\(name)"
+        try lvm.run(["lvchange"] + LogicalVolumes.tagging(["length": "\(length)"]) + [path], to: "tag \(path)")
     }
 
     /// The draft gets its note at once, which saves one change of LVM's metadata.
@@ -169,13 +181,15 @@ struct ThinPoolEngine: StorageEngine {
         // A snapshot of a running machine's disk is consistent: LVM stops the writes for a moment. Without `--setactivationskip n` the
         // volume would be missing after a boot. With `--snapshot` instead of the type, LVM would ask for the kernel module dm-snapshot.
         // Thin pools do not need that module, and the agent's service must not load any.
-        let command = ["lvcreate", "--type", "thin", "--setactivationskip", "n", "--name", name]
-        try lvm.run(command + options + ["\(lvm.group)/\(original)"], to: "clone \(lvm.group)/\(original)")
+        var command: [String] = ["lvcreate", "--type", "thin", "--setactivationskip", "n", "--name", name]
+        let whole: String = shortVolumes.nameInLVM(of: original)
+        if whole != original { command += LogicalVolumes.tagging(["length": "\(try openDevice(original, O_RDONLY).length())"]) }
+        try lvm.run(command + options + ["\(lvm.group)/\(whole)"], to: "clone \(lvm.group)/\(original)")
     }
 
     /// LVM refuses an extension to the present size.
     private func extend(_ volume: LogicalVolumes.Volume, to bytes: Int64) throws(StorageStop) {
-        let path = "\(lvm.group)/\(volume.name)"
+        let path = "\(lvm.group)/\(volume.nameInLVM)"
         if volume.bytes < bytes { try lvm.run(["lvextend", "--size", "\(bytes)b", path], to: "extend \(path)") }
     }
 
@@ -198,14 +212,18 @@ struct ThinPoolEngine: StorageEngine {
         guard let draft = volumes.first(where: { $0.name == name }) else { throw .cancelled }
         try extend(draft, to: size.bytes)
         if draft.note != VolumeNote(volume.label, of: owner, job: attempt.job) { try mark(draft, volume.label, attempt.job) }
+        // Only LVM knows how far it has rounded an extension up.
+        let whole: Int64 = draft.bytes < size.bytes ? try openDevice(name, O_RDONLY).length() : draft.bytes
+        let exact: Int64 = draft.length(publishedWith: size)
+        let isShort: Bool = volume.keepsExactLength && exact < whole && settings.thinMapper.canMap(shortVolumes.path(of: name))
+        if let value: String = draft.changedTag(forLength: isShort ? exact : nil) { try lvm.tag(draft, ["length": value]) }
         try openDevice(name, O_RDWR).sync()
         try stop.check()
-        // LVM never renames to a name that exists.
-        try lvm.run(["lvrename", lvm.group, name, file], to: "rename the new disk to \"\(file)\"")
-        // Only LVM knows how far it has rounded an extension up.
-        guard draft.bytes < size.bytes else { return StorageFindings(size: Mebibytes(roundingUp: draft.bytes)) }
-        guard let findings = try finished(volume, attempt.job, lvm.volumes()) else { throw .cancelled }
-        return findings
+        // LVM never renames to a name that exists. But it does not compare the name of a short volume with the rest of the group.
+        if isShort, access(shortVolumes.path(of: file), F_OK) == 0 { throw .foreign(volume.path) }
+        try lvm.run(["lvrename", lvm.group, name, isShort ? ShortVolumes.prefix + file : file], to: "rename the new disk to \"\(file)\"")
+        if isShort { _ = try require(file) }
+        return StorageFindings(size: Mebibytes(roundingUp: isShort ? exact : whole))
     }
 
     func discard(_ file: String, as attempt: StorageAttempt) throws(StorageStop) {
@@ -226,7 +244,8 @@ struct ThinPoolEngine: StorageEngine {
 
     // MARK: Complete volumes
 
-    private func require(_ file: String) throws(StorageStop) -> LogicalVolumes.Volume {
+    /// Afterwards the volume has its device.
+    func require(_ file: String) throws(StorageStop) -> LogicalVolumes.Volume {
         guard let volume = try volumes(for: file).first(where: { $0.name == file }) else {
             throw .other(
                 """
@@ -234,6 +253,7 @@ struct ThinPoolEngine: StorageEngine {
                 Check the repository (`ovm storage check`).
                 """)
         }
+        try shortVolumes.show([volume])
         return volume
     }
 
@@ -253,14 +273,16 @@ struct ThinPoolEngine: StorageEngine {
     func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
         let found = try require(volume.file)
         try mark(found, volume.label, attempt.job)
-        return StorageFindings(size: Mebibytes(roundingUp: found.bytes))
+        return StorageFindings(size: Mebibytes(roundingUp: found.length))
     }
 
     func grow(_ volume: VolumePlace, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
         let found = try require(volume.file)
         guard found.note?.names(volume.label, of: owner) == true else { throw .foreign(volume.path) }
         try extend(found, to: size.bytes)
-        return StorageFindings(size: Mebibytes(roundingUp: try require(volume.file).bytes))
+        // Any other volume fills its new extents, because its guest may have LVM's device open.
+        if found.isShort, found.length < size.bytes { try lvm.tag(found, ["length": "\(size.bytes)"]) }
+        return StorageFindings(size: Mebibytes(roundingUp: try require(volume.file).length))
     }
 
     func survey() throws(StorageStop) -> RepositorySurvey {
@@ -308,8 +330,8 @@ struct ThinPoolEngine: StorageEngine {
         // A repeated snapshot deletes its clones a second time.
         if bin(in: volumes).contains(where: { $0.entry == volume.binEntry }) { try remove(LogicalVolumeName.binPrefix + volume.binEntry) }
         try lvm.tag(found, ["deleted": "\(settings.now().seconds)", "name": volume.label.name.text])
-        try lvm.run(
-            ["lvrename", lvm.group, found.name, LogicalVolumeName.binPrefix + volume.binEntry], to: "delete \(lvm.group)/\(found.name)")
+        let command: [String] = ["lvrename", lvm.group, found.nameInLVM, LogicalVolumeName.binPrefix + volume.binEntry]
+        try shortVolumes.hiding(found) { () throws(StorageStop) in try lvm.run(command, to: "delete \(lvm.group)/\(found.name)") }
         return true
     }
 
@@ -320,8 +342,9 @@ struct ThinPoolEngine: StorageEngine {
     }
 
     func makeDraft(_ file: String, as attempt: StorageAttempt, restoring entry: String) throws(StorageStop) {
-        guard try bin().contains(where: { $0.entry == entry }) else { throw .notInBin }
-        _ = try makeDraft(file, as: attempt, bytes: 0, sharing: LogicalVolumeName.binPrefix + entry)
+        guard let found: BinEntry = try bin().first(where: { $0.entry == entry }) else { throw .notInBin }
+        let draft: VolumeDraft = try makeDraft(file, as: attempt, bytes: 0, sharing: LogicalVolumeName.binPrefix + entry)
+        if try found.bytes < draft.file.length() { try tagDraft(draftName(file, attempt), length: found.bytes) }
     }
 
     func purge(_ entry: String) throws(StorageStop) {

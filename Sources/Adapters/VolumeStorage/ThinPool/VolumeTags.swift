@@ -26,21 +26,21 @@ extension LogicalVolumes.Volume {
                 (`ovm storage check`).
                 """)
         }
-        return StorageFindings(size: Mebibytes(roundingUp: bytes))
+        return StorageFindings(size: Mebibytes(roundingUp: length))
     }
 
     var binEntry: BinEntry? {
         guard name.hasPrefix(LogicalVolumeName.binPrefix), let label = note?.label, let deleted = self["deleted"].flatMap({ Int64($0) })
         else { return nil }
         return BinEntry(
-            entry: String(name.dropFirst(LogicalVolumeName.binPrefix.count)), label: label, bytes: bytes,
+            entry: String(name.dropFirst(LogicalVolumeName.binPrefix.count)), label: label, bytes: length,
             allocatedBytes: allocatedBytes, deleted: PoolTime(ofFile: deleted))
     }
 
     /// Nil for the hidden volumes of the engine.
     var storedFile: StoredFile? {
         guard name.first != "." else { return nil }
-        var file = StoredFile(file: name, bytes: bytes, allocatedBytes: allocatedBytes, changed: PoolTime(ofFile: made))
+        var file = StoredFile(file: name, bytes: length, allocatedBytes: min(length, allocatedBytes), changed: PoolTime(ofFile: made))
         file.label = note?.label
         return file
     }

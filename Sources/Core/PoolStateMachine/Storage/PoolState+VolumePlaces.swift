@@ -6,7 +6,8 @@ extension PoolState {
         guard let repository: RepositoryPlace = repositories[volume.repository]?.place else { return nil }
         var place: VolumePlace = VolumePlace(volume, in: repository)
         switch repository.kind {
-        case .folder, .thinPool, .san: break
+        case .folder: break
+        case .thinPool, .san: place.keepsExactLength = context.decides(by: .lengthIsExactInLVM)
         case .ceph: place.writers = writers(of: volume)
         }
         return place
