@@ -97,12 +97,15 @@ struct OwnershipTests {
     @Test("a thin pool keeps its former descriptions if a write was torn")
     func survivesTornDescriptions() async throws {
         let world = try await EngineWorld(.thinPool)
-        for text in ["first", "second"] { try await world.storage.store(["a.cfg": text], in: world.place) }
+        try await world.storage.store(["a.cfg": "first"], in: world.place)
 
+        // The next change begins with the second half.
         let path = "\(world.storage.settings.devices)/vg0/\(DescriptionVolume.name)"
-        try OpenFile(descriptor: open(path, O_RDWR), path: path).write([1], at: 4_100)
+        try OpenFile(descriptor: open(path, O_RDWR), path: path).write([1], at: DescriptionVolume.bytes / 2 + 4_100)
 
         #expect(try await world.storage.descriptions(in: world.place) == ["a.cfg": "first"])
+        try await world.storage.store(["a.cfg": "second"], in: world.place)
+        #expect(try await world.storage.descriptions(in: world.place) == ["a.cfg": "second"])
     }
 
     @Test("foreign files in the bin stay")

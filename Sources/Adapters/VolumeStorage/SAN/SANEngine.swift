@@ -308,7 +308,7 @@ struct SANEngine: StorageEngine {
         let volume = try DescriptionVolume(OpenFile.device(at: activated(DescriptionVolume.name), writable: true))
         let stored = try volume.read()
         guard descriptions.contains(where: { stored[$0.key] != $0.value }) else { return }
-        try changing { (_) throws(StorageStop) in try volume.change(descriptions) }
+        try changing { (_) throws(StorageStop) in try volume.change(descriptions, after: stored) }
     }
 
     // MARK: The bin

@@ -3,8 +3,8 @@ import PoolModel
 
 /// The descriptions of a thin pool, in a logical volume without a file system.
 ///
-/// Each half of the volume has a line `ovm VERSION LENGTH SHA256`, and a JSON object 4 KiB later. A change overwrites the older half, so
-/// a crash leaves the newer one.
+/// Each half of the volume has a line `ovm VERSION LENGTH SHA256`, and a JSON object 4 KiB later. A change overwrites the older half first,
+/// so a crash leaves the newer one. It then overwrites the other half, because a fenced server's last write can still replace one.
 struct DescriptionVolume {
     static let name = ".ovm-descriptions"
     static let bytes: Int64 = 128 << 20
@@ -16,14 +16,26 @@ struct DescriptionVolume {
 
     func read() throws(StorageStop) -> [String: String] { try newest().texts }
 
-    func change(_ changes: [String: String?]) throws(StorageStop) {
+    /// - Parameter known: an earlier result of `read`. The change fails if another server has written since, because that one knows more.
+    func change(_ changes: [String: String?], after known: [String: String]? = nil) throws(StorageStop) {
         var (version, texts) = try newest()
+        guard texts == known ?? texts else { throw overtaken }
         for (name, text) in changes { texts[name] = text }
         let content = try SmallDocument.encode(texts)
         guard Int64(content.count + Self.headerBytes) <= Self.bytes / 2 else {
             throw .other("The descriptions do not fit into \(device.path). Move some machines to another repository.")
         }
         version += 1
+        try write(content, as: version)
+        guard try newest() == (version, texts) else { throw overtaken }
+        try write(content, as: version + 1)
+    }
+
+    private var overtaken: StorageStop {
+        .other("Another server has changed the descriptions in \(device.path) meanwhile. The pool tries again by itself.")
+    }
+
+    private func write(_ content: [UInt8], as version: Int64) throws(StorageStop) {
         try device.write(content, at: Self.place(of: version) + Int64(Self.headerBytes))
         try device.write(Array("ovm \(version) \(content.count) \(Self.digest(of: content))\n".utf8), at: Self.place(of: version))
         try device.sync()
