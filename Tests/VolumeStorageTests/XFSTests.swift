@@ -112,6 +112,27 @@ struct XFSTests {
         try await importImage(of: raw, as: format, options, on: disk, times: 1)
     }
 
+    @Test("a temporary snapshot gets its store in a local repository, if the system's file system has less room")
+    func findsRoomForStore() async throws {
+        let system = try SmallXFS()
+        let disk = try SmallXFS()
+        defer { withExtendedLifetime((system, disk)) {} }
+        try fill(system.path + "/logs", mebibytes: 150)
+        let scene = try await Scene(at: disk.path) { settings in
+            settings.captureFolder = system.path + "/captures"
+            settings.lookTime = .seconds(120)
+        }
+        let original = try OpenFolder.local(system.path).makeNameless()
+        try original.setLength(1 << 30)
+        #expect(throws: StorageStop.self) { try scene.storage.moments.stores.make(for: original) }
+
+        _ = await scene.storage.sightings(of: [scene.place])
+        let store = try scene.storage.moments.stores.make(for: original)
+
+        #expect(store.folder == disk.path)
+        #expect(try store.file.status().allocatedBytes >= 32 << 20)
+    }
+
     @Test("a copy that does not fit is refused, and leaves space for running machines")
     func refusesLargeCopy() async throws {
         let (disk, other) = (try SmallXFS(), try await Scene())

@@ -153,6 +153,7 @@ package final class VolumeStorage: VolumePort {
                 // This also counts if nobody waits any more.
                 self.memory.withLock { $0.sightings[place] = sighting.map { ($0, WorkWatch.now()) } }
                 if sighting != nil { self.lookPace.noteLook(at: place, from: start, to: WorkWatch.now()) }
+                if sighting != nil, let folder = engine as? FolderEngine { self.moments.stores.note(seen: folder) }
                 return sighting
             }
             if sighting != nil { expireBin(of: place, engine) }

@@ -19,15 +19,15 @@ final class Moments: Sendable {
         var isGuarding = false
     }
 
-    private let settings: VolumeStorageSettings
     private let guests: GuestDevices?
     private let deltas: ThinDelta?
     private let memory = Mutex(Memory())
     let agents: GuestAgents?
+    let stores: SnapshotStores
 
     init(_ settings: VolumeStorageSettings, guests: GuestDevices?) {
-        self.settings = settings
         self.guests = guests
+        stores = SnapshotStores(usualFolder: settings.captureFolder)
         deltas = settings.dmsetup.map { ThinDelta(settings, dmsetup: $0) }
         agents = settings.guestAgents.map { GuestAgents(folder: $0, time: settings.freezeTime) }
     }
@@ -80,7 +80,7 @@ final class Moments: Sendable {
             guard let (place, engine) = source.volume, place.repository.kind.needsActivation else { return try RestingDisk(file) }
             return try SharedRestingDisk(file, of: place, engine)
         }
-        return try MapperSnapshot(of: file, on: device, guests, token: token, folder: settings.captureFolder)
+        return try MapperSnapshot(of: file, on: device, guests, token: token, stores: stores)
     }
 
     /// Watches the free space. It returns at once while a former call waits for the storage.
