@@ -145,15 +145,16 @@ struct DiskMoveTests {
         guard case .refused = pool.scene.apply(.startMachine(pool.id)) else { throw CancellationError() }
     }
 
-    @Test("a disk gets the size that a thin pool rounds it up to")
-    func roundsSize() throws {
+    @Test("a disk keeps its size in a thin pool, and only format 1 rounds it up", arguments: [1, 2])
+    func roundsSize(format: Int) throws {
         var pool = try Pool(in: "main", isRunning: false, size: 1_001)
+        pool.scene.state.context.formatVersion = format
 
         let outcome = try pool.move(to: "far")
         _ = try pool.scene.task(outcome)
         pool.finishJobs()
 
-        #expect(try pool.disk.size == Mebibytes(1_004))
+        #expect(try pool.disk.size == Mebibytes(format == 1 ? 1_004 : 1_001))
     }
 
     @Test("one entry switches the disk and the vm.cfg of a running machine; the old disk is deleted only after the mirror has ended")

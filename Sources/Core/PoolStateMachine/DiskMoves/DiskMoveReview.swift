@@ -244,8 +244,8 @@ struct DiskMoveReview {
                     && !copies.contains { $0.file == file }
             }
             let fileName = isFree(fileOf: old.name) ? old.name : first("", isFree(fileOf:))
-            // LVM rounds up to its extents. With the old size, no later copy of the disk would have room for all of it.
-            let size = place.kind.allocation(for: old.size)
+            // In format 1, LVM rounds up to its extents. With the old size, no later copy of the disk would have room for all of it.
+            let size: Mebibytes = state.context.decides(by: .lengthIsExactInLVM) ? old.size : place.kind.allocation(for: old.size)
             var copy = Volume(
                 id: id, name: first("move-") { name in state.volumes.named(name) == nil && !copies.contains { $0.name == name } },
                 kind: old.kind, repository: repository.id, file: old.kind.file(named: fileName, in: place.kind), size: size,
