@@ -177,10 +177,9 @@ struct BackupWorker: Sendable {
         let result: Result<BackupReceipt, any Error>
         do {
             for volume in SavedPool.volumes(in: PoolView(state, seenBy: .everything)) where images.count < SavedPool.mostFiles {
-                guard let place = state.repositories[volume.repository]?.place, server?.sees(place.identity) == true else { continue }
-                let file: VolumePlace = VolumePlace(volume, in: place)
+                guard let file = state.place(of: volume), server?.sees(file.repository.identity) == true else { continue }
                 // Somebody can write into a template, or replace an ISO file. A file shows that by its seal, and other storage by its base.
-                let seal: WritePosition? = place.kind.hasFiles ? await writes.position(of: file, in: nil) : nil
+                let seal: WritePosition? = file.repository.kind.hasFiles ? await writes.position(of: file, in: nil) : nil
                 // A file that somebody has removed must not keep the accounts from being saved. The job fails afterwards.
                 let capture: any Capture
                 do {

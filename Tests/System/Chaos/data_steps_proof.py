@@ -101,7 +101,7 @@ def failed_adoption(turn):
 def failed_pool_restore(turn):
     """A disk of the first restore fails. The second restore deletes the rest, and its dry run must say so."""
     def notes(line):
-        answer, = json.loads(other.ovm(f"pool restore --from vault -o json {line}"))["objects"]
+        answer, = json.loads(other.ovm(f"pool restore --from vault -o json {line}"))["results"]
         return [each["notes"] for each in answer["objects"] if each["kind"] == "vm"]
 
     with small_pool(turn) as pool:
