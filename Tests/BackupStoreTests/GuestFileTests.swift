@@ -25,13 +25,7 @@ struct GuestFileTests {
     private func backUp(_ format: String, _ scene: Scene) async throws -> String {
         let files = "set -e; PATH=$PATH:/usr/sbin; mkdir tree; head -c 6000001 /dev/urandom >tree/big; echo hi >tree/ü\n"
         try scene.shell(files + (Self.formats[format] ?? ""))
-        let image = open(scene.disk, O_RDONLY)
-        defer { close(image) }
-        let pieces = lseek(image, 0, SEEK_END) / Scene.piece
-        var stamps: [Int: Int64] = [:]
-        let seekData: Int32 = 3
-        for piece in 0..<pieces where lseek(image, piece * Scene.piece, seekData) / Scene.piece == piece { stamps[piece] = 1 }
-        return try await scene.backUp(scene.content(pieces: pieces, stamps: stamps)).backup.id
+        return try await scene.backUpImage()
     }
 
     @Test(

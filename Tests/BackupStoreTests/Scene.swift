@@ -92,6 +92,17 @@ final class Scene: Sendable {
         try await store.backUp(content, to: other ?? target) { _ in }
     }
 
+    /// Backs up the disk as it is. Returns the identifier of the backup.
+    func backUpImage() async throws -> String {
+        let image = open(disk, O_RDONLY)
+        defer { close(image) }
+        let pieces = lseek(image, 0, SEEK_END) / Self.piece
+        var stamps: [Int: Int64] = [:]
+        let seekData: Int32 = 3
+        for piece in 0..<pieces where lseek(image, piece * Self.piece, seekData) / Self.piece == piece { stamps[piece] = 1 }
+        return try await backUp(content(pieces: pieces, stamps: stamps)).backup.id
+    }
+
     func list(_ other: BackupAccess? = nil) async throws -> [String] { try await store.list(other ?? target, subject: nil).map(\.id) }
 
     /// Creates a target twice at the same time, and uses it.

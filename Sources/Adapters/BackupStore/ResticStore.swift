@@ -78,7 +78,7 @@ package final class ResticStore: BackupStorePort {
     package func guestFile(at path: [String], of backup: String, in target: BackupAccess) async throws(BackupError) -> GuestFile {
         try await read(backup, in: target) { (disks) throws(BackupError) in
             let file = try GuestTree(disks: disks).file(at: path)
-            try file.reader.requireReadable(file.node, VolumeView(volume: file.volume, disks: disks))
+            try file.reader.requireReadable(file.node, file.view(on: disks))
             guard file.node.bytes <= FoundFile.partBytes else {
                 return GuestFile(bytes: file.node.bytes) { try await self.send(file, of: backup, in: target, to: $0) }
             }
@@ -259,6 +259,8 @@ package struct BackupStoreSettings: Sendable {
     package var answerLimit = Duration.seconds(45)
     /// The time to list a folder of a guest, to find a file, or to pass on the next mebibyte of it.
     package var fileLimit = Duration.seconds(120)
+    /// The limit for the bytes that the replay of a guest's journal changes. mke2fs makes no larger journal by itself.
+    package var overlayBytes: Int64 = 1 << 30
     /// Several programs share a restore only if restic reads the manifest within this time.
     var quickStart = Duration.seconds(3)
     /// They also need so many pieces in an average folder, because each folder costs one start.

@@ -2,6 +2,8 @@ import AgentPorts
 
 /// Reads ext2, ext3 and ext4 with debugfs.
 struct ExtReader: FileSystemReader {
+    func recover(_ view: VolumeView) throws(BackupError) -> Recovery { try ExtJournal.recover(view) }
+
     func root(_ view: VolumeView) -> UInt64 { 2 }
 
     func list(_ inode: UInt64, path: String, _ view: VolumeView, to add: (FileNode) -> Void) throws(BackupError) -> BackupError? {

@@ -3,6 +3,9 @@ import Glibc
 
 /// Reads one kind of file system with the programs of its makers.
 protocol FileSystemReader: Sendable {
+    /// Looks at the file system's own state, and replays its journal if that is needed. Throws if no file can be read reliably.
+    func recover(_ view: VolumeView) throws(BackupError) -> Recovery
+
     func root(_ view: VolumeView) throws(BackupError) -> UInt64
 
     /// Passes on the entries of a folder. If it returns a fault, entries may be missing.

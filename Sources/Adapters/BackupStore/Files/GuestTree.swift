@@ -14,12 +14,14 @@ struct GuestTree {
         let found = try find(path)
         guard found.node.kind == .folder else { throw BackupError(.noSuchPath) }
         var nodes = FirstNodes(limit: GuestFolder.mostEntries)
-        let fault = try found.reader.list(found.node.inode, path: Self.inner(path[...]), view(found.volume)) { nodes.add($0) }
+        let fault = try found.reader.list(found.node.inode, path: Self.inner(path[...]), found.view(on: disks)) { nodes.add($0) }
         if nodes.total == 0, let fault { throw fault }
-        let shown = try found.reader.describe(nodes.sorted, view(found.volume))
-        return GuestFolder(
-            entries: shown.map { GuestFolder.Entry(name: $0.name, kind: $0.kind, bytes: $0.kind == .file ? $0.bytes : nil) },
-            isComplete: shown.count == nodes.total && fault == nil)
+        let shown = try found.reader.describe(nodes.sorted, found.view(on: disks))
+        let entries: [GuestFolder.Entry] = shown.map { node in
+            let hasSize: Bool = node.kind == .file && !found.recovery.unsettled.contains(node.inode)
+            return GuestFolder.Entry(name: node.name, kind: node.kind, bytes: hasSize ? node.bytes : nil)
+        }
+        return GuestFolder(entries: entries, isComplete: shown.count == nodes.total && fault == nil)
     }
 
     func file(at path: [String]) throws(BackupError) -> FoundFile {
@@ -39,18 +41,22 @@ struct GuestTree {
         guard let reader = Self.readers[try probe(volume).type] else {
             throw BackupError(.unreadable, "the volume has no ext4, XFS or NTFS that this server can reach")
         }
-        var node = FileNode(name: name, inode: try reader.root(view(volume)), kind: .folder)
+        let recovery = try reader.recover(view(volume))
+        let recovered = VolumeView(volume: volume, disks: disks, overlay: recovery.overlay)
+        var node = FileNode(name: name, inode: try reader.root(recovered), kind: .folder)
+        try recovery.requireSettled(node)
         for depth in 1..<path.count {
             // A long detour would push the real name out of the audit line.
             guard node.kind == .folder, ![".", ".."].contains(path[depth]) else { throw BackupError(.noSuchPath) }
             var matches: [FileNode] = []
-            let fault = try reader.list(node.inode, path: Self.inner(path[..<depth]), view(volume)) { entry in
+            let fault = try reader.list(node.inode, path: Self.inner(path[..<depth]), recovered) { entry in
                 if matches.count < 2, entry.name.utf8.elementsEqual(path[depth].utf8) { matches.append(entry) }
             }
             if matches.isEmpty, let fault { throw fault }
-            node = try reader.describe([try Self.only(matches)], view(volume))[0]
+            node = try reader.describe([try Self.only(matches)], recovered)[0]
+            try recovery.requireSettled(node)
         }
-        return FoundFile(volume: volume, reader: reader, node: node)
+        return FoundFile(volume: volume, reader: reader, recovery: recovery, node: node)
     }
 
     private static func inner(_ path: ArraySlice<String>) -> String { "/" + path.dropFirst().joined(separator: "/") }

@@ -2,6 +2,8 @@ import AgentPorts
 
 /// Reads NTFS with the programs of ntfs-3g. `--force` lets them read a volume that Windows has not shut down.
 struct NTFSReader: FileSystemReader {
+    func recover(_ view: VolumeView) throws(BackupError) -> Recovery { try NTFSJournal.recover(view) }
+
     func root(_ view: VolumeView) -> UInt64 { 5 }
 
     func list(_ inode: UInt64, path: String, _ view: VolumeView, to add: (FileNode) -> Void) throws(BackupError) -> BackupError? {

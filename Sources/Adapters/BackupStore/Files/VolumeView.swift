@@ -6,15 +6,33 @@ import Glibc
 struct VolumeView: FuseTree {
     /// The path of the volume in the arguments of a program.
     static let source = SandboxedReader.source
+    /// A program with this path in its arguments may change the volume. The changes go to the overlay.
+    static let draft = SandboxedReader.draft
     private static let file = "volume"
     private static let outputBytes = 32 << 20
     /// The programs print these lines also when all is well.
     private static let harmless = [
         "debugfs 1.", "Failed to determine whether", "Forced to continue", "WARNING: Dirty volume", "  WARNING: ", "  read_urandom",
+        "ext2fs_check_if_mount: ",
     ]
 
     let volume: GuestVolume
     let disks: BackupDisks
+    /// Its blocks hide those of the backup.
+    var overlay: VolumeOverlay?
+
+    func withOverlay() throws(BackupError) -> VolumeView {
+        VolumeView(volume: volume, disks: disks, overlay: try VolumeOverlay(disks.call))
+    }
+
+    /// Returns from 1 to `count` bytes.
+    func read(at position: Int64, upTo count: Int64) throws(BackupError) -> ArraySlice<UInt8> {
+        guard let overlay else { return try disks.read(volume, at: position, upTo: count) }
+        let skipped: Int64 = position % VolumeOverlay.blockBytes
+        let wanted: Int64 = min(count, VolumeOverlay.blockBytes - skipped)
+        guard let block = try overlay.block(at: position - skipped) else { return try disks.read(volume, at: position, upTo: wanted) }
+        return block[Int(skipped)...].prefix(Int(wanted))
+    }
 
     /// - Parameter words: the path of a program, and its arguments.
     func output(of words: [String], limit: Int = outputBytes) throws(BackupError) -> ToolOutput {
@@ -33,10 +51,15 @@ struct VolumeView: FuseTree {
         let folder = "\(call.work.path)/view"
         mkdir(folder, 0o700)
         let opener = ["sh", "-c", "exec \"$@\" 4<\"$0\"", try call.work.write("filter", SandboxedReader.filter)]
-        let sandbox = SandboxedReader.command(words, reading: "\(folder)/\(Self.file)", filterAt: 4)
+        let path = "\(folder)/\(Self.file)"
+        // A reader gets no right to write, also if the volume has an overlay.
+        let isWritable: Bool = overlay != nil && words.last == Self.draft
+        let sandbox: [String] =
+            isWritable
+            ? SandboxedReader.command(words, changing: path, filterAt: 4) : SandboxedReader.command(words, reading: path, filterAt: 4)
         let server = try FuseServer(self, device: call.settings.fuseDevice)
         defer { server.disconnect() }
-        var program = WatchedProgram(FuseServer.launcher(on: folder) + opener + sandbox, call)
+        var program = WatchedProgram(FuseServer.launcher(on: folder, isWritable: isWritable) + opener + sandbox, call)
         program.view = server
         program.stallLimit = WatchedProgram.noStallLimit
         // LVM would try to create /etc/lvm.
@@ -57,13 +80,30 @@ struct VolumeView: FuseTree {
     func find(_ name: String, in node: PieceView.Node) -> PieceView.Node? { name == Self.file ? .file(0) : nil }
 
     func read(_ node: PieceView.Node, at offset: Int64, into room: UnsafeMutableRawBufferPointer) throws(BackupError) -> Int {
-        let count = min(room.count, Int(volume.bytes - offset))
+        let count = max(0, min(room.count, Int(volume.bytes - offset)))
         var done = 0
         while done < count {
-            let part = try disks.read(volume, at: offset + Int64(done), upTo: Int64(count - done))
+            let part = try read(at: offset + Int64(done), upTo: Int64(count - done))
             part.withUnsafeBytes { UnsafeMutableRawBufferPointer(rebasing: room[done...]).copyMemory(from: $0) }
             done += part.count
         }
         return done
+    }
+
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(BackupError) {
+        guard let overlay, offset <= volume.bytes - Int64(bytes.count) else { throw Recovery.failure("it writes outside its volume") }
+        let room = UnsafeMutableRawBufferPointer.allocate(byteCount: Int(VolumeOverlay.blockBytes), alignment: 8)
+        defer { room.deallocate() }
+        var done = 0
+        while done < bytes.count {
+            let skipped = Int((offset + Int64(done)) % VolumeOverlay.blockBytes)
+            let start: Int64 = offset + Int64(done - skipped)
+            let part = bytes[done...].prefix(room.count - skipped)
+            room.initializeMemory(as: UInt8.self, repeating: 0)
+            if part.count < room.count { _ = try read(.file(0), at: start, into: room) }
+            UnsafeMutableRawBufferPointer(rebasing: room[skipped...]).copyMemory(from: UnsafeRawBufferPointer(rebasing: part))
+            try overlay.store(Array(room), at: start)
+            done += part.count
+        }
     }
 }

@@ -4,6 +4,8 @@ import AgentPorts
 struct XFSReader: FileSystemReader {
     private static let unexpected = BackupError(.unreadable, "xfs_db has given an unexpected answer")
 
+    func recover(_ view: VolumeView) throws(BackupError) -> Recovery { try XFSJournal.recover(view) }
+
     func root(_ view: VolumeView) throws(BackupError) -> UInt64 {
         let output = try ask(["sb 0", "print rootino"], view)
         guard let inode = output.value(after: "rootino = ").flatMap({ UInt64($0) }) else { throw output.fault ?? Self.unexpected }
@@ -65,7 +67,7 @@ struct XFSReader: FileSystemReader {
             let start = position
             while case let count = min(end, file.bytes) - position, count > 0 {
                 var part = zeros.prefix(Int(count))
-                if let source { part = try view.disks.read(view.volume, at: source + position - start, upTo: count) }
+                if let source { part = try view.read(at: source + position - start, upTo: count) }
                 try part.withUnsafeBufferPointer { (bytes) throws(BackupError) in try write(UnsafeRawBufferPointer(bytes)) }
                 position += Int64(part.count)
             }

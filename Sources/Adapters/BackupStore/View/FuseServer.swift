@@ -3,13 +3,19 @@ import Glibc
 import Synchronization
 import SystemBasics
 
-/// Files and folders that never change. `PieceView` explains the calls.
+/// Files and folders whose names and sizes never change. `PieceView` explains the calls.
 protocol FuseTree: Sendable {
     func size(of node: PieceView.Node) -> Int64?
     func time(of node: PieceView.Node) -> UInt64
     func entries(of node: PieceView.Node) -> [(name: String, node: PieceView.Node)]
     func find(_ name: String, in node: PieceView.Node) -> PieceView.Node?
     func read(_ node: PieceView.Node, at offset: Int64, into room: UnsafeMutableRawBufferPointer) throws(BackupError) -> Int
+    /// Only a writable mount gets here.
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(BackupError)
+}
+
+extension FuseTree {
+    func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(BackupError) { throw .system("write to a view", EROFS) }
 }
 
 /// Shows a `FuseTree` to one program, by the kernel's protocol for FUSE (fuse(4), version 7.31).
@@ -25,14 +31,16 @@ final class FuseServer: Sendable {
 
     /// The numbers of the requests in linux/fuse.h.
     private enum Operation: UInt32 {
-        case lookUp = 1, forget = 2, attributes = 3, open = 14, read = 15, figures = 17, release = 18, flush = 25, start = 26
+        case lookUp = 1, forget = 2, attributes = 3, open = 14, read = 15, write = 16, figures = 17, release = 18, flush = 25, start = 26
         case openFolder = 27, readFolder = 28, releaseFolder = 29, interrupt = 36, forgetMany = 42
     }
 
     private static let requestHeader = 40
+    /// `struct fuse_write_in`
+    private static let writeHeader = 40
     private static let answerHeader = 16
     private static let readBytes = 1 << 20
-    /// The seconds for which the kernel may keep names and attributes. The view never changes.
+    /// The seconds for which the kernel may keep names and attributes. They never change.
     private static let validity: UInt64 = 86_400
 
     /// The connection to the kernel.
@@ -51,11 +59,11 @@ final class FuseServer: Sendable {
     deinit { if device >= 0 { close(device) } }
 
     /// The words that mount descriptor 3 on a folder, and then run the following words in that folder.
-    static func launcher(on folder: String) -> [String] {
+    static func launcher(on folder: String, isWritable: Bool = false) -> [String] {
         // The program must not keep the descriptor. Otherwise it would wait for ever for an agent that has died.
         let script = """
-            mount -n -i -t fuse -o ro,nosuid,nodev,noexec,fd=3,rootmode=40000,user_id=\(getuid()),group_id=\(getgid()) ovm-backup "$0" \
-            && cd "$0" && exec "$@" 3<&-
+            mount -n -i -t fuse -o \(isWritable ? "rw" : "ro"),nosuid,nodev,noexec,fd=3,rootmode=40000,user_id=\(getuid()),\
+            group_id=\(getgid()) ovm-backup "$0" && cd "$0" && exec "$@" 3<&-
             """
         // As a slave, the namespace does not keep file systems busy that the server unmounts.
         return ["unshare", "--mount", "--propagation", "slave", "sh", "-c", script, folder]
@@ -64,7 +72,7 @@ final class FuseServer: Sendable {
     /// The number of requests so far. It stays 0 if the mount fails.
     var requests: Int64 { state.withLock { $0.requests } }
     var isReading: Bool { state.withLock { $0.isReading } }
-    /// The error of a read. That read has got no answer, because restic would go on and save a backup without the piece.
+    /// The error of a read or a write. That request has got no answer, because restic would go on and save a backup without the piece.
     var failure: BackupError? { state.withLock { $0.failure } }
 
     /// Lets all requests fail, also those that wait. It does not wait for the thread, which may hang in the storage.
@@ -97,7 +105,7 @@ final class FuseServer: Sendable {
     private func answer(_ request: UnsafeRawBufferPointer, count: Int, _ room: UnsafeMutableRawBufferPointer) {
         let unique = request.load(fromByteOffset: 8, as: UInt64.self)
         let node = Self.node(request.load(fromByteOffset: 16, as: UInt64.self))
-        // Only the two kinds of reads have these fields.
+        // Only writes and the two kinds of reads have these fields.
         let offset = Int64(clamping: request.load(fromByteOffset: Self.requestHeader + 8, as: UInt64.self))
         let size = min(Int(request.load(fromByteOffset: Self.requestHeader + 16, as: UInt32.self)), room.count)
         var (body, error) = ([UInt8](), Int32(0))
@@ -130,6 +138,13 @@ final class FuseServer: Sendable {
                 state.withLock { $0.failure = $0.failure ?? error }
             }
             return
+        case .write:
+            let bytes = UnsafeRawBufferPointer(rebasing: request[..<count].dropFirst(Self.requestHeader + Self.writeHeader).prefix(size))
+            do { try view.write(bytes, at: offset) } catch {
+                state.withLock { $0.failure = $0.failure ?? error }
+                return
+            }
+            body = Self.short(UInt32(bytes.count), 0)
         case nil: error = ENOSYS
         }
         body.withUnsafeBytes { send(unique, error: error, $0) }

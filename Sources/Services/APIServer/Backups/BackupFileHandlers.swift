@@ -34,9 +34,6 @@ struct BackupFileHandlers: Handlers {
         if !folder.isComplete {
             notes.append("The list is incomplete, because the folder is too large or damaged. You can still give the path of a file.")
         }
-        if source.backup.stored.subject.labels["consistency"] == "crash-consistent" {
-            notes.append("The guest was running. Files that changed in the last minutes before the backup can be missing or wrong here.")
-        }
         let files = folder.entries.map { BackupFileDocument(name: $0.name, kind: $0.kind.rawValue, bytes: $0.bytes) }
         let document = BackupFilesDocument(files: files, isComplete: folder.isComplete, notes: notes)
         api.audit.recordReading("list-files", source.pathText, of: source.backup.stored, by: source.caller.principal, request)

@@ -31,8 +31,9 @@ struct BackupDownloadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "download", abstract: "Save one file of a backup on this computer.",
         discussion: """
-            The command overwrites nothing, and the file gets its name only when it is complete. The server does not replay the journal \
-            of the file system. For a file that changed in the last minutes before the backup, use `ovm backup restore`.
+            The command overwrites nothing, and the file gets its name only when it is complete. If the guest was running or had \
+            crashed, the server replays the journal of ext4 or NTFS first. Of XFS, it refuses a file whose last changes are in the \
+            journal. For such a file, use `ovm backup attach`.
 
               ovm backup download 3f2a9c1e /xvda1/etc/hosts
               ovm backup download 3f2a9c1e /vg0-home/anna/notes.txt --to notes-monday.txt

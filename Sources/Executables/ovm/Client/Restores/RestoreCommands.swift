@@ -114,8 +114,9 @@ struct BackupAttachCommand: AsyncParsableCommand {
         commandName: "attach", abstract: "Attach a disk of a backup read-only to a virtual machine, to get single files back.",
         discussion: """
             The pool restores the whole disk as a new one first, so that takes time and space. The machine may be running. Mount the \
-            disk in the guest without replaying its journal, for example with `mount -o ro,noload /dev/xvdb1 /mnt`. Afterwards, detach \
-            the disk and delete it.
+            disk in the guest without replaying its journal, for example with `mount -o ro,noload /dev/xvdb1 /mnt`. Files that changed \
+            just before the backup need the journal: detach the disk, attach it with `ovm vm disk attach`, and mount it without `noload`. \
+            Afterwards, detach the disk and delete it.
 
               ovm backup attach 3f2a9c1e web01
               ovm backup attach 3f2a9c1e rescue --disk xvdb
