@@ -60,6 +60,32 @@ struct FolderTargetTests {
         #expect(try other.shell("ls met; ls new/keys | wc -l") == "met\n1")
     }
 
+    @Test("a target works although the loser of two creations has left its key file")
+    func ignoresStrayKey() async throws {
+        let scene = try Scene { $0.answerLimit = .seconds(20) }
+        let backup = try await scene.backUpOnePiece()
+        // restic takes the first key file that the folder lists. The kernel decides whether a tmpfs begins with its oldest file.
+        try scene.shell("restic init -r loser && mv target/keys own && mkdir target/keys && mount -t tmpfs keys target/keys")
+        defer { _ = try? scene.shell("umount -l target/keys") }
+        try scene.shell(
+            """
+            for order in 'own/* loser/keys/*' 'loser/keys/* own/*'; do
+              rm -f target/keys/*; cp $order target/keys; restic cat config --no-lock || exit 0
+            done
+            false
+            """)
+        let fresh = try Scene { $0.answerLimit = .seconds(20) }
+
+        #expect(await fault { try await fresh.store.open(scene.target, mayCreate: false) } == nil)
+        try await scene.expectRestore(backup)
+        try await scene.expectRestore(try await scene.backUpOnePiece())
+        #expect(try await scene.store.check(scene.target, part: (1, 1)) == nil)
+
+        try scene.shell("chmod u+w target/config; printf 1234 | dd of=target/config bs=1 seek=40 conv=notrunc")
+        #expect(await fault { try await scene.list() } == .damaged)
+        #expect(try scene.shell("ls target/keys | wc -l") == "2")
+    }
+
     @Test("a target that has a key but no config gets no second key")
     func keepsLoneKey() async throws {
         let scene = try Scene { $0.answerLimit = .seconds(20) }

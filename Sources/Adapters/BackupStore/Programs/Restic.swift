@@ -18,6 +18,7 @@ struct Restic {
     let files: any TargetFiles
     private var options: [String]
     private let variables: [String]
+    private let keyChoice: KeyChoice
     /// The options that limit the bandwidth. Somebody waits for a restore, so it does not get them.
     private let limits: [String]
     /// Whether all of its commands are background work, for which nobody waits.
@@ -68,6 +69,7 @@ struct Restic {
         self.bucket = bucket
         self.options = options
         self.variables = variables
+        keyChoice = KeyChoice(address: address.text, call)
     }
 
     /// The lasting cache would hide damage at the target. This one ends with the call.
@@ -82,7 +84,7 @@ struct Restic {
         let isBackground = isInBackground || ["backup", "prune", "check"].contains(arguments[0])
         let options = isBackground ? self.options + limits : self.options
         var program = WatchedProgram(launcher + [call.settings.restic] + options + arguments, call)
-        program.variables = variables
+        program.variables = variables + keyChoice.variables
         program.judge = { Faults.lasting(in: $0) }
         if !["cat", "snapshots", "unlock"].contains(arguments[0]) { program.stallLimit = call.settings.stallLimit }
         if isBackground { program.niceness = 5 }
@@ -92,6 +94,16 @@ struct Restic {
 
     /// Runs restic, and throws unless it succeeds.
     func run(_ program: WatchedProgram, onOutput: (UnsafeRawBufferPointer) throws(BackupError) -> Void) throws(BackupError) {
+        do { try runOnce(program, onOutput: onOutput) } catch {
+            // restic has not opened the repository, so it has done nothing. A view can be mounted only once.
+            guard KeyChoice.mayHelp(after: error), let corrected = try keyChoice.correct(program, of: self), program.view == nil else {
+                throw error
+            }
+            try runOnce(corrected, onOutput: onOutput)
+        }
+    }
+
+    private func runOnce(_ program: WatchedProgram, onOutput: (UnsafeRawBufferPointer) throws(BackupError) -> Void) throws(BackupError) {
         do throws(BackupError) {
             let end = try program.run(onOutput: onOutput)
             guard end.isSuccess else { throw Faults.error(in: end.errors) }
@@ -123,24 +135,14 @@ struct Restic {
 
     func open(mayCreate: Bool) throws(BackupError) -> OpenedTarget {
         guard mayCreate else { return try open() }
-        do { return try openDuringCreation() } catch {
+        do { return try open() } catch {
             guard error.kind == .noRepository else { throw error }
         }
         if let folder { try Self.requireUnused(folder) }
         let isNew = try NewRepository(for: self).publish()
-        var opened = try openDuringCreation()
+        var opened = try open()
         opened.isNew = isNew
         return opened
-    }
-
-    /// The loser of two creations has its key file at the target for a moment. restic may choose that file, and then reports damage.
-    private func openDuringCreation() throws(BackupError) -> OpenedTarget {
-        do { return try open() } catch {
-            guard error.kind == .damaged else { throw error }
-        }
-        let began = ContinuousClock.now
-        while try files.keyNames().count > 1, began.duration(to: .now) < call.settings.answerLimit { poll(nil, 0, 500) }
-        return try open()
     }
 
     private func open() throws(BackupError) -> OpenedTarget {
