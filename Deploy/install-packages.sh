@@ -20,13 +20,17 @@ case $purpose in
     packages+=(ceph-mon ceph-osd ceph-common qemu-block-extra)
     # The tests of the released formats read pool.proto.
     packages+=(protobuf-compiler python3-protobuf xz-utils)
+    # The tests of backups let a btrfs give I/O errors.
+    packages+=(btrfs-progs)
     # BusyBox has the DHCP client of the tests.
     packages+=(dnsmasq-base ethtool busybox)
     packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client fuse3 ntfs-3g lvm2) ;;
   # For the tests of the completion and of the manual page. bsdutils has script(1).
   shells) packages=(zsh fish mandoc groff-base bsdutils) ;;
   # For `make test-all SUITES=backup-targets`. The SSH server is only unpacked: see install-servers.sh in Tests/System/Backup.
-  backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3) ;;
+  backup) packages=(restic openssh-client openssh-sftp-server libwrap0 curl openssl python3)
+    # For crashed guests, and for targets with I/O errors.
+    packages+=(btrfs-progs e2fsprogs xfsprogs bubblewrap fuse3) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   # cmark-gfm converts the manual, and Brotli compresses the font.
   pages) packages=(python3-pip cmark-gfm python3-brotli) ;;

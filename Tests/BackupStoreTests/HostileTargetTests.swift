@@ -86,6 +86,17 @@ struct HostileTargetTests {
         #expect(try [count("other"), count(tag)] == [1, 0])
     }
 
+    @Test("restic may retry a file with I/O errors for half a minute, and a lost connection is no such error")
+    func classifiesReadErrors() {
+        func line(_ pause: String, _ cause: String = "read /a: input/output error") -> String {
+            "Load(<data/3f2a9c1e00>, 0, 0) returned error, retrying after \(pause): \(cause)"
+        }
+
+        #expect(["552.3ms", "19.5s", "20.1s", "1m2s"].map { Faults.lasting(in: line($0))?.kind } == [nil, nil, .damaged, .damaged])
+        #expect(Faults.unreadableFile(in: line("1s", "sftp: \"Failure\" (SSH_FX_FAILURE)"))?.digits == "3f2a9c1e00")
+        #expect(Faults.unreadableFile(in: line("1s", "connection lost")) == nil)
+    }
+
     @Test("errors and descriptions have no secret and no control character")
     func hidesSecrets() {
         let error = BackupError(.other, "a\u{1B}[2J hush " + String(repeating: "x", count: 999)).hiding(["hush", ""])

@@ -32,12 +32,13 @@ private final class Server {
 
 @Suite("Backups on servers", .serialized, .enabled(if: !Server.programs.isEmpty, "SFTP and S3 need `make test-all SUITES=backup-targets`."))
 struct ServerTargetTests {
-    @Test("SFTP works with the right keys only, and reports a full and a dead server")
+    @Test("SFTP works with the right keys only, heals I/O errors, and reports a full and a dead server")
     func usesSFTP() async throws {
         let scene = try Scene()
         try scene.shell("for key in host user other; do ssh-keygen -q -t ed25519 -N '' -f $key; done; mkdir small")
         try scene.shell("mount -t tmpfs -o size=3m small small && cp -r target small")
-        defer { _ = try? scene.shell("umount -l small") }
+        defer { _ = try? scene.shell("umount -l small target") }
+        try scene.mountBtrfs()
         // sshd needs a user and a folder that only its package would make.
         let server = try await Server(
             scene,
@@ -57,6 +58,9 @@ struct ServerTargetTests {
         for pool in [Scene.machine, UniqueIdentifier(high: 3, low: 4)] {
             #expect(try await scene.store.claim(target, for: pool, takesOver: true) == pool)
         }
+
+        target.address = "sftp://root@127.0.0.1:\(server.port)\(scene.repository)"
+        try await scene.expectHealingOfRot(at: target)
 
         target.address = "sftp://root@127.0.0.1:\(server.port)\(scene.folder)/small/target"
         let backup = try await scene.backUpOnePiece(to: target)

@@ -8,8 +8,12 @@ struct TargetRepair {
     private static let mostPacks = 1_000_000
 
     private let restic: Restic
+    private let unreadable: UnreadableFiles
 
-    init(_ restic: Restic) { self.restic = restic.withEmptyCache }
+    init(_ restic: Restic) {
+        self.restic = restic.withEmptyCache
+        unreadable = UnreadableFiles(self.restic)
+    }
 
     func check(part: (number: Int, count: Int)?) throws(BackupError) -> TargetDamage? {
         var packs: Set<String> = []
@@ -26,13 +30,27 @@ struct TargetRepair {
             if fault != nil || line.contains("download error") { isCutShort = true }
             return fault
         }
+        let file: String?
         do {
-            try restic.run(program) { if lines.add($0).contains("check snapshots, trees and blobs") { hasIndex = true } }
-            return nil
+            file = try unreadable.first(in: program) { if lines.add($0).contains("check snapshots, trees and blobs") { hasIndex = true } }
         } catch {
             guard error.kind == .damaged else { throw error }
             return TargetDamage(packs: packs.sorted(), isRestSound: hasIndex && !isCutShort && packs.isEmpty)
         }
+        guard let file else { return nil }
+        if file.hasPrefix("data/") { packs.formUnion(try unreadablePacks(like: String(file.suffix(64)), in: part)) }
+        return TargetDamage(packs: packs.sorted(), isRestSound: false)
+    }
+
+    /// restic's check ends at the first such pack. Rot seldom hits only one, and a job has only a few repairs.
+    private func unreadablePacks(like first: String, in part: (number: Int, count: Int)?) throws(BackupError) -> [String] {
+        guard let part else { return [first] }
+        var found: [String] = [first]
+        // restic divides the packs by their first byte.
+        for pack in try restic.identifiers(of: "packs") where (Int(pack.prefix(2), radix: 16) ?? 0) % part.count == part.number - 1 {
+            if pack != first, try unreadable.isLasting(Pack.file(pack)) { found.append(pack) }
+        }
+        return found
     }
 
     /// The pack that a line of restic's errors blames.
@@ -45,16 +63,21 @@ struct TargetRepair {
 
     /// Each readable blob stays in the index at every step, so an interruption loses nothing.
     func repair(packs: [String]) throws(BackupError) {
+        try unreadable.runSettingAside(["snapshots", "--no-lock", "--json"])
         let listed = Set(try restic.catalog(of: nil).backups.map(\.id))
         var spoiled = try restic.identifiers(of: "snapshots").filter { !listed.contains($0) }.map { "snapshots/\($0)" }
         spoiled += try rescue(Set(packs.filter(BackupFindings.isIdentifier)))
-        try restic.run(["rebuild-index"])
+        try unreadable.runSettingAside(["rebuild-index"])
         for file in spoiled {
+            if try unreadable.isLasting(file) {
+                try unreadable.setAside(file)
+                continue
+            }
             guard let bytes = try damagedContent(of: file) else { continue }
-            try restic.files.write("damaged/\(file.suffix(64))", bytes)
+            try restic.files.write("\(UnreadableFiles.folder)/\(file.suffix(64))", bytes)
             try restic.files.remove(file)
         }
-        if !spoiled.isEmpty { try restic.run(["rebuild-index"]) }
+        if !spoiled.isEmpty { try unreadable.runSettingAside(["rebuild-index"]) }
     }
 
     /// Copies the intact blobs of damaged packs into new packs. Returns the files that are needless then.
@@ -65,11 +88,17 @@ struct TargetRepair {
         var open = packs
         var needless: [String] = []
         for name in try restic.identifiers(of: "index") where !open.isEmpty {
+            // `rebuild-index` replaces such a file, and the next check finds its packs again.
+            guard try !unreadable.isLasting("index/\(name)") else { continue }
             let index: Index = try JSON.read(try restic.output(["cat", "index", name, "--no-lock"], limit: Pack.mostBytes))
             for pack in index.packs ?? [] {
-                guard open.remove(pack.id) != nil, let bytes = try damagedContent(of: Pack.file(pack.id)) else { continue }
+                guard open.remove(pack.id) != nil else { continue }
+                let file: String = Pack.file(pack.id)
+                guard let bytes = try unreadable.isLasting(file) ? unreadable.readableParts(of: file) : damagedContent(of: file) else {
+                    continue
+                }
                 if let new = pack.rescued(from: bytes, cipher) { try restic.files.write(Pack.file(SHA256Digest(of: new).hexadecimal), new) }
-                needless.append(Pack.file(pack.id))
+                needless.append(file)
             }
         }
         return needless

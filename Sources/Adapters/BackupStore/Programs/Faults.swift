@@ -65,6 +65,7 @@ enum Faults {
                 if let line = lines.last(where: { $0.lower.contains(phrase) }) { return BackupError(kind, line.text) }
             }
         }
+        if let line = lines.last(where: { unreadableFile(in: $0.text) != nil }) { return BackupError(.damaged, line.text) }
         if let line = lines.last(where: { line in absence.contains { line.lower.contains($0) } }) {
             if line.lower.contains("failed to find snapshot") { return BackupError(.notFound, line.text) }
             let isWhole = ["config file", "<config/", "specified bucket", "nosuchbucket"].contains { line.lower.contains($0) }
@@ -79,8 +80,34 @@ enum Faults {
         let error = error(in: line)
         // This is the first request of each command.
         if [.unreachable, .noRepository].contains(error.kind) { return line.hasPrefix("Stat(<config/") ? error : nil }
+        if error.kind == .damaged, let file = unreadableFile(in: line) {
+            // The pauses grow, and one of 20 s follows about half a minute of failures. A list of snapshots has less time.
+            return pause(in: line) >= (file.kind == "snapshot" ? 3 : 20) ? error : nil
+        }
         if error.kind == .damaged { return line.hasPrefix("Load(<data/") && isAbsence(error) ? error : nil }
         return [.targetFull, .wrongClock, .denied, .untrusted].contains(error.kind) ? error : nil
+    }
+
+    /// The seconds until restic's next attempt, up to a minute.
+    private static func pause(in line: String) -> Double {
+        let text: Substring = line.firstRange(of: retry + " ").map { line[$0.upperBound...].prefix { $0 != ":" } } ?? ""
+        guard !text.hasSuffix("ms") else { return 0 }
+        return text.contains("m") ? 60 : Double(text.dropLast()) ?? 0
+    }
+
+    /// Whether the storage has answered a reading with an error. SFTP has no code for EIO, and sends its general one.
+    static func isReadError(_ line: String) -> Bool {
+        let lower: String = line.lowercased()
+        return lower.contains("input/output error") || lower.contains("sftp: \"failure\"")
+            || (lower.contains("remote") && lower.withoutOuterSpaces.hasSuffix(": failure"))
+    }
+
+    /// The kind and the first digits of a file that restic cannot read, in a line such as `Load(<data/3f2a9c1e00>, 0, 0) returned error`.
+    static func unreadableFile(in line: String) -> (kind: String, digits: String)? {
+        guard line.hasPrefix("Load(<"), isReadError(line) else { return nil }
+        let names: [String] = line.dropFirst(6).prefix { $0 != ">" }.split(separator: "/").map(String.init)
+        guard names.count == 2, ["data", "index", "snapshot"].contains(names[0]), Names.isIdentifier(names[1]) else { return nil }
+        return (names[0], names[1])
     }
 
     /// Whether a file of the repository is missing.

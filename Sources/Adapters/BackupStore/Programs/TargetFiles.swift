@@ -62,21 +62,21 @@ struct FolderFiles: TargetFiles {
 
     func names(in name: String) throws(BackupError) -> [String] { try WatchedProgram(["ls", "\(folder)/\(name)"], call).lines() }
 
-    private func run(_ script: String, on name: String, _ more: [String]) throws(BackupError) {
+    func run(_ script: String, on name: String, _ more: [String]) throws(BackupError) {
         var writer = program(Self.entry(creating: true) + script, on: name, more)
         writer.stallLimit = call.settings.stallLimit
         try writer.lines()
     }
 
     /// The script gets the target as `$0`, the folders of the file as `$1`, and its last name as `$2`.
-    private func program(_ script: String, on name: String, _ more: [String]) -> WatchedProgram {
+    func program(_ script: String, on name: String, _ more: [String]) -> WatchedProgram {
         let names = name.split(separator: "/").map(String.init)
         let words = ["sh", "-c", script, folder, names.dropLast().joined(separator: " "), names.last ?? ""]
         return WatchedProgram(words + more, call)
     }
 
     /// The commands that enter the folder of a file. A link at the target must not lead root elsewhere.
-    private static func entry(creating: Bool) -> String {
+    static func entry(creating: Bool) -> String {
         """
         umask 077; cd -P "$0" || exit
         for name in $1; do
@@ -127,9 +127,9 @@ struct SFTPFiles: TargetFiles {
     func names(in name: String) throws(BackupError) -> [String] { try run("@cd \(folder)/\(name)\n@ls -1") }
 
     @discardableResult
-    private func run(_ commands: String, limit: Int = 0) throws(BackupError) -> [String] {
+    func run(_ commands: String, limit: Int = 0, options: [String] = []) throws(BackupError) -> [String] {
         let batch = try call.work.write("batch", "\(commands)\n".utf8)
-        let words = ["prlimit", "--fsize=\(limit)", "--core=0", "sftp", "-F", "\(call.work.path)/ssh", "-b", batch, "target"]
-        return try WatchedProgram(words, call).lines()
+        let words = ["prlimit", "--fsize=\(limit)", "--core=0", "sftp", "-F", "\(call.work.path)/ssh", "-b", batch]
+        return try WatchedProgram(words + options + ["target"], call).lines()
     }
 }
