@@ -20,7 +20,7 @@ struct TargetKeeper: Sendable {
     /// - Parameter work: gets the target's list, and the target after the comparison.
     func asOwner(_ work: @escaping @Sendable ([StoredBackup], BackupTarget) async throws -> BackupFindings) async throws -> BackupFindings {
         // The list comes first, because it proves that the storage is mounted.
-        let listed = try await store.list(access, subject: nil)
+        let listed = try await readList()
         try await requireOwnership()
         let target = try await compare(listed, with: operation.target)
         // A new pool knows only the target. The retention deletes these backups instead.
@@ -31,6 +31,17 @@ struct TargetKeeper: Sendable {
             defer { group.cancelAll() }
             return try await group.firstResult()
         }
+    }
+
+    /// A snapshot that gives I/O errors spoils the whole list. Only a check can set it aside.
+    private func readList() async throws -> [StoredBackup] {
+        do { return try await store.list(access, subject: nil) } catch {
+            guard error.kind == .damaged, case .check = operation.work else { throw error }
+        }
+        try await beginWriting()
+        try await unlocking { () throws(BackupError) in try await store.repair(TargetDamage(packs: [], isRestSound: false), in: access) }
+        try await report { $0.beginsWriting = false }
+        return try await store.list(access, subject: nil)
     }
 
     private func watchOwner() async throws -> BackupFindings {

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from data_steps import Turn, spoil_pack, step
-from data_truth import BYTES
+from data_truth import BYTES, HEALED
 from data_world import MIB
 from servers import Failure, run
 
@@ -76,3 +76,17 @@ def target_on_btrfs(turn: Turn) -> Iterator[Path]:
 def unreadable_pack(turn: Turn) -> None:
     with target_on_btrfs(turn) as image:
         spoil_pack(turn, lambda pack: run(str(HELPERS / "rot.py"), str(image), str(pack), str(pack.stat().st_size // 2)))
+
+
+@step
+def unreadable_snapshot(turn: Turn) -> None:
+    """No server has the snapshot in its cache, so each list fails until the repair."""
+    name = turn.site.any_machine()
+    with target_on_btrfs(turn) as image:
+        lost = turn.back_up(name)
+        turn.auditor.lasting.remove(lost)
+        run(str(HELPERS / "rot.py"), str(image), str(turn.site.target / "snapshots" / lost), "10")
+        shutil.rmtree(turn.pool.servers[0].data / "backup/cache")
+        turn.check_target()
+        turn.auditor.require(HEALED, {turn.back_up(name)})
+        turn.pool.ovm("backup target check vault --accept-loss")

@@ -114,7 +114,7 @@ def failed_pool_restore(turn):
             finally:
                 run("umount", str(disks))
             foreseen = notes("--dry-run")
-            turn.check(SURVIVOR, "deletes" in str(foreseen) and foreseen == notes(""), "The dry run has not listed what the restore deletes.")
+            turn.check(SURVIVOR, "deletes" in str(foreseen) and foreseen == notes(""), "The dry run differs from the restore.")
             turn.verdict.compare_disks("The machine of the second restore", pool.look("erp").disks, other.look("erp").disks)
 
 

@@ -56,7 +56,8 @@ package enum BackupAPI {
             .get, "/v1/backups/{id}/files", for: .user, "A folder on the disks of a backup.",
             """
             For those who may restore the backup. The folder `/` has the disks, partitions and logical volumes. The answering server reads \
-            ext4, XFS and NTFS within 2 minutes. It follows no links, and replays no journal. Its audit log records each answer.
+            ext4, XFS and NTFS within 2 minutes. It follows no links. It replays the journal of ext4 and NTFS, and refuses a path \
+            on XFS whose last changes are only in the journal. Its audit log records each answer.
             """,
             query: [APIParameter("path", .printable, "the folder, such as /xvda1/etc; default: /")],
             problems: [.forbidden, .notFound, .conflict, .elsewhere])
