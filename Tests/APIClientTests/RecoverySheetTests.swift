@@ -12,9 +12,18 @@ import Testing
         let texts = [
             Self.sheet, Self.sheet.replacing("\n", with: "\r\n"), Self.sheet.replacing(#/ +/#, with: " "),
             Self.sheet.replacing(#/ +/#, with: "\u{A0}"), Self.sheet.replacing("\n", with: " \n\t"), words.joined(separator: " "),
-            words.joined(separator: "\n"), "Key:\t\(Self.key)", "\n \(Self.key) \r\n\n",
+            words.joined(separator: "\n"), "Key:\t\(Self.key)", "\u{FEFF}\(Self.key)\n", "\n \(Self.key) \r\n\n",
         ]
         for text in texts { #expect(RecoverySheet.key(in: text) == Self.key, "\(text.debugDescription)") }
+    }
+
+    @Test("a key that was wrapped is read whole, and a sheet without its key has none")
+    func readsWrappedKey() {
+        let key = RecoverySheet.newKey()
+        let sheet = RecoverySheet.text(name: "nas", address: "/mnt/nas", key: key)
+        #expect(RecoverySheet.key(in: sheet.replacing(key, with: "\(key.prefix(10))\n\(key.dropFirst(10))")) == key)
+        #expect(RecoverySheet.key(in: sheet.replacing(key, with: "").split(whereSeparator: \.isWhitespace).joined(separator: " ")) == nil)
+        #expect(RecoverySheet.key(in: "# the key of the nas\n") == nil)
     }
 
     @Test("no other file of several lines has a key, but an existing target gets its first lines to try")

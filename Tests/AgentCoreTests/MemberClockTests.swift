@@ -71,7 +71,11 @@ struct MemberClockTests {
             #expect(!agreed(own: 10, others: [10, own], voters: 3).isOwnClockWrong)
             let alone = agreed(own: own, others: [], voters: 3)
             #expect(!alone.isProven && !alone.isOwnClockWrong)
+            #expect(ofThree.doubt == .zero && ofTwo.time.wall + ofTwo.doubt == PoolTime(milliseconds: max(own, 10) * day))
         }
+        let behindLog = agreed(own: 8, others: [], voters: 1)
+        #expect(!behindLog.isProven && behindLog.doubt == .milliseconds(day))
+        #expect(agreed(own: 10, others: [], voters: 1).isProven)
     }
 
     @Test("a majority of later reports counts more than an earlier agreement, and old reports count no more")

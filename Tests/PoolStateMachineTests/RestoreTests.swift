@@ -123,6 +123,21 @@ struct RestoreTests {
         #expect(try scene.pool.task(task).state == (isCancelled ? .cancelled : .failed) && scene.state.restores.jobs.isEmpty)
     }
 
+    @Test("after a recovery, an unfinished restore changes no machine and deletes no disk", arguments: [true, false], [true, false])
+    func keepsAllAfterRecovery(isCancelled: Bool, fails: Bool) throws {
+        var scene = try Scene()
+        let task = try scene.begin(try scene.replace())
+
+        scene.pool.scene.apply(.recoverPool(without: [PoolScene.two]), by: .master(PoolScene.one))
+        scene.pool.scene.apply(.declareDead(server: PoolScene.two, session: scene.pool.scene.session(of: PoolScene.two)))
+        if isCancelled { scene.pool.scene.apply(.cancelTask(task), by: scene.sara) }
+        if fails { scene.pool.scene.report(task, .failed(cause: .foreign("The target is away."))) }
+        scene.finishStorage()
+
+        #expect(scene.paths == ["/repo/disks/old.img"] && scene.volumes == ["new1", "new2", "old"])
+        #expect(try scene.pool.task(task).state == .failed && scene.state.restores.jobs.isEmpty && scene.state.inconsistency == nil)
+    }
+
     @Test("a machine does not get restored disks of which one was deleted meanwhile")
     func needsAllDisks() throws {
         var scene = try Scene()

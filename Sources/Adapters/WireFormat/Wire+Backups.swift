@@ -269,6 +269,7 @@ extension WireBackupState {
                 $0.isSuspect = target.isSuspect
                 $0.isCheckDue = target.isCheckDue
                 $0.isReadingDue = target.isReadingDue
+                if let span = target.lostSpan { ($0.lostFrom, $0.lostUntil) = (span.lowerBound.milliseconds, span.upperBound.milliseconds) }
                 $0.ledger = target.ledger.records.sorted { $0.key < $1.key }.map { WireBackupRecord($0.key, $0.value) }
             }
         }
@@ -324,6 +325,9 @@ extension WireBackupState {
             target.isSuspect = wire.isSuspect
             target.isCheckDue = wire.isCheckDue
             target.isReadingDue = wire.isReadingDue
+            if wire.hasLostUntil {
+                target.lostSpan = PoolTime(milliseconds: min(wire.lostFrom, wire.lostUntil))...PoolTime(milliseconds: wire.lostUntil)
+            }
             target.ledger = BackupLedger(Dictionary(wire.ledger.map { (BackupKey($0.key), $0.model) }) { first, _ in first })
             return target
         }

@@ -9,6 +9,8 @@ package struct AgreedTime: Hashable, Sendable {
     package let isProven: Bool
     /// Whether this server's clock differs from another one, and no majority has its time.
     package let isOwnClockWrong: Bool
+    /// How much later the real time may be: the lead of the latest clock or of the log. Zero if the time is proven.
+    package let doubt: Duration
     /// How far two right clocks may differ.
     package let tolerance: Duration
 
@@ -49,9 +51,13 @@ struct MemberClocks: Sendable {
         let clocks: [PoolTime] = knownClocks(at: now, on: server, voters)
         func hasMajority(_ time: PoolTime) -> Bool { clocks.count { $0.isNear(time, tolerance) } > voters.count / 2 }
         if !hasMajority(time), time + tolerance < floor { time = clocks.last { floor <= $0 + tolerance } ?? time }
+        // The log is the only other witness of a single voter.
+        let isProven: Bool = hasMajority(time) && (voters.count > 1 || floor <= time + tolerance)
+        let latest: PoolTime = isProven ? time : max(time, floor, clocks.first ?? time)
         return AgreedTime(
-            time: AgentTime(monotonic: now.monotonic, wall: time), isProven: hasMajority(time),
-            isOwnClockWrong: !hasMajority(now.wall) && clocks.contains { !$0.isNear(now.wall, tolerance) }, tolerance: tolerance)
+            time: AgentTime(monotonic: now.monotonic, wall: time), isProven: isProven,
+            isOwnClockWrong: !hasMajority(now.wall) && clocks.contains { !$0.isNear(now.wall, tolerance) },
+            doubt: latest.isNear(time, tolerance) ? .zero : .milliseconds(latest.milliseconds - time.milliseconds), tolerance: tolerance)
     }
 
     /// Returns the time for the commands of a master: its own clock, unless the other voters contradict it.

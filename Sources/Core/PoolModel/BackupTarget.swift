@@ -119,6 +119,8 @@ package struct BackupTarget: Hashable, Sendable {
     package var isExpiryDue = false
     /// Whether a plan has stored a backup that nobody has read yet.
     package var isReadingDue = false
+    /// The time of which a recovered pool may have lost its log.
+    package var lostSpan: ClosedRange<PoolTime>?
     package var ledger = BackupLedger()
     /// Whether a job has found that another pool owns the target now.
     package var isTakenOver = false

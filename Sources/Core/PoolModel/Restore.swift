@@ -95,7 +95,7 @@ package struct RestoreJob: Hashable, Sendable {
     package let machine: VirtualMachineID
     /// The later steps need the rights of this principal. It has no token, because a session may end before the disks are complete.
     package let requester: Principal
-    package let volumes: [VolumeID]
+    package var volumes: [VolumeID]
     package let purpose: Purpose
     package var step: Step
 

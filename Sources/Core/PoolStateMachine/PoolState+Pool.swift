@@ -46,6 +46,10 @@ extension PoolState {
         DiskMover.doubtCopies(&self)
         SnapshotKeeper.doubtRollbacks(&self)
         NewerDescriptions.doubtAll(&self)
+        if context.decides(by: .recoveryAwaitsDescriptions) {
+            RestoreSteps.giveUpAll(&self)
+            backups.noteRecovery(at: context.time)
+        }
         for server in left { serverTable.leaveOut(server.id) }
         for server in left { lose(server) }
         // The lost entries may have given out the next MAC addresses.

@@ -32,7 +32,7 @@ extension BackupOperation {
             var newestVerified: [String: Int] = [:]
             for (position, backup) in ordered.enumerated().reversed() {
                 let isProved: Bool = isVerified(backup.stored) && !backup.stored.isDoubtful
-                for content in held.contents(of: backup) {
+                for content in held.contents(of: backup, isOfLostLog: target.lostSpan?.contains(backup.stored.time) == true) {
                     newest[content] = position
                     if isProved { newestVerified[content] = position }
                 }
@@ -74,14 +74,19 @@ package struct HeldData: Sendable {
     package var disks: Set<UniqueIdentifier> = []
     /// The machines that have given up one of these disks.
     package var formerUsers: Set<VirtualMachineID> = []
+    /// The machines that boot from files of their server, with the names that such files have in a backup.
+    package var bootImages: [VirtualMachineID: Set<String>] = [:]
 
     package init(images: Set<String> = []) { self.images = images }
 
     /// Names the subject of a backup, and each of its parts that the pool still has.
-    fileprivate func contents(of backup: ListedBackup) -> [String] {
+    ///
+    /// - Parameter isOfLostLog: whether the backup may have disks that a recovered pool has never heard of.
+    fileprivate func contents(of backup: ListedBackup, isOfLostLog: Bool) -> [String] {
         let hasLostDisk: Bool = backup.machine.map(formerUsers.contains) == true
         let parts: [String] = backup.stored.disks.compactMap { disk in
-            if let lineage = disk.lineage { return disks.contains(lineage) ? lineage.description : nil }
+            if let lineage = disk.lineage { return isOfLostLog || disks.contains(lineage) ? lineage.description : nil }
+            if backup.machine.flatMap({ bootImages[$0] })?.contains(disk.name) == true { return disk.name }
             // A backup of release 0.1.0 does not name its volumes, so each of its devices may be the lost disk.
             return images.contains(disk.name) || hasLostDisk ? "\(disk.name)/\(images.contains(disk.name) ? 0 : disk.bytes)" : nil
         }

@@ -338,3 +338,13 @@ package struct BackupError: Error, Hashable, Sendable {
         self.detail = detail
     }
 }
+
+extension BackupStorePort {
+    /// Tries once more without the locks of dead programs.
+    package func unlocking<Value>(_ target: BackupAccess, _ work: () async throws(BackupError) -> Value) async throws(BackupError) -> Value
+    {
+        do { return try await work() } catch { guard error.kind == .locked else { throw error } }
+        try await unlock(target)
+        return try await work()
+    }
+}

@@ -4,4 +4,10 @@ package import AgentCore
 package protocol ClockPort: Sendable {
     /// CLOCK_MONOTONIC_RAW and the wall clock, read together.
     func now() -> AgentTime
+    /// How much later the real time may be, because the clocks of the pool disagree. Lifetimes get this much longer.
+    var doubt: Duration { get }
+}
+
+extension ClockPort {
+    package var doubt: Duration { .zero }
 }

@@ -22,6 +22,8 @@ package final class PoolClock: ClockPort {
         return agreed.withLock { $0?.isProven == true ? $0?.wall(at: now) : nil }
     }
 
+    package var doubt: Duration { agreed.withLock { $0?.doubt ?? .zero } }
+
     var isOwnClockWrong: Bool { agreed.withLock { $0?.isOwnClockWrong == true } }
 
     func follow(_ time: AgreedTime?) { agreed.withLock { $0 = time } }

@@ -57,17 +57,29 @@ struct BackupWorker: Sendable {
         case .savePool: return try await savePool(among: listed)
         case .saveDisk(let id): return try await saveDisk(id, among: listed)
         case .verify:
+            try await markDoubts(among: listed)
             try await keeper.verify(operation.with(target).unread(among: listed), progress: progress)
             return BackupFindings()
         case .expire:
             if !target.mayExpire, let harm = target.harm { throw Failure(cause: harm) }
             // A damaged backup must not take the place of a sound one.
-            let sound = listed.filter { target.ledger[$0.id]?.isDamaged != true || target.rejected.contains($0.id) }
-            let expired = try operation.with(target).expired(among: sound, at: clock.now().wall, keeping: heldData)
+            var sound = listed.filter { target.ledger[$0.id]?.isDamaged != true || target.rejected.contains($0.id) }
+            // Nor must the backup of a machine whose changes the pool has lost.
+            let outdated: [UniqueIdentifier] = state.repositories.values.flatMap(\.outdatedMachines).compactMap { state.machines[$0]?.uuid }
+            sound.removeAll { outdated.contains($0.subject.identifier) && !target.rejected.contains($0.id) }
+            var held: HeldData = heldData
+            let expired = try operation.with(target).expired(among: sound, at: clock.now().wall, keeping: held)
             if !expired.isEmpty { try await keeper.checkStructure(of: target) }
-            return try await forget(expired)
+            let findings: BackupFindings = try await forget(expired)
+            held.disks = []
+            let extra: Set<String> = Set(try operation.with(target).expired(among: sound, at: clock.now().wall, keeping: held))
+                .subtracting(expired)
+            try requireFew(sound.filter { extra.contains($0.id) })
+            return findings
         case .forget(let backups): return try await forget(backups)
-        case .check(let readsAll): return try await keeper.check(target, readsAll: readsAll, progress: progress)
+        case .check(let readsAll):
+            try await markDoubts(among: listed)
+            return try await keeper.check(target, readsAll: readsAll, progress: progress)
         }
     }
 
@@ -76,7 +88,32 @@ struct BackupWorker: Sendable {
         var held: HeldData = HeldData(images: Set(state.volumes.values.map { SavedPool.image(of: $0) }))
         held.disks = Set(disks.map(\.lineage))
         held.formerUsers = Set(disks.compactMap(\.formerUse?.machine))
+        for machine in state.machinesInOrder where !machine.bootFiles.isEmpty {
+            held.bootImages[machine.id] = Set(BootFile.allCases.map(\.image))
+        }
         return held
+    }
+
+    /// A user could keep any number of backups, each for a small disk that he has detached. They stay, but the target gets an alert.
+    ///
+    /// - Parameter held: the backups that stay only for such disks.
+    private func requireFew(_ held: [StoredBackup]) throws(Failure) {
+        let most: [StoredBackup] = Dictionary(grouping: held, by: \.subject.identifier).values.max { $0.count < $1.count } ?? []
+        guard most.count > BackupLimits.manualBackups else { return }
+        throw Failure(cause: .backupsHeldForDisks(count: most.count, vm: most[0].subject.name))
+    }
+
+    /// Marks the backups that have trusted a wrong record of writes. A backup to another target has found that out.
+    private func markDoubts(among listed: [StoredBackup]) async throws {
+        let doubtful: [StoredBackup] = listed.filter { stored in
+            let backup: ListedBackup = ListedBackup(stored, at: operation.target.name)
+            // The ledger does not have a backup that has just been made.
+            guard backup.pool == operation.pool.pool, operation.target.ledger[stored.id] != nil, let machine = backup.machine,
+                let since = state.backups.result(of: machine, at: operation.target.name)?.doubtedSince
+            else { return false }
+            return stored.time > since
+        }
+        try await keeper.markAsDoubtful(doubtful)
     }
 
     // MARK: Backups

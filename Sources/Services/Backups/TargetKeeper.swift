@@ -165,10 +165,7 @@ struct TargetKeeper: Sendable {
         try await report { $0.beginsWriting = true }
     }
 
-    /// Tries once more without the locks of dead programs.
     func unlocking<Value>(_ work: () async throws(BackupError) -> Value) async throws(BackupError) -> Value {
-        do { return try await work() } catch { guard error.kind == .locked else { throw error } }
-        try await store.unlock(access)
-        return try await work()
+        try await store.unlocking(access, work)
     }
 }

@@ -19,6 +19,7 @@ package struct ReturnReview {
     private let review: HypervisorReview
     /// The paths of the volumes that came back after the state was read.
     private let volumePaths: Set<String>
+    private let isDescribed: Bool
     private var name = ""
     /// `shown` has no password.
     private var settings: [(shown: String, exact: String)] = []
@@ -33,6 +34,7 @@ package struct ReturnReview {
         self.state = state
         self.review = review
         volumePaths = made
+        isDescribed = source != nil
         let own = command.newVolumes.filter { volume in source.map { volume.repository == .numbered($0) } ?? true }
         try add(command, creating: Set(Self.paths(of: own, state)))
     }
@@ -87,14 +89,10 @@ package struct ReturnReview {
             name = template.name.text
             try add(template.hostSettings, in: template.configuration, creating: created)
             add(template.requirements.disks, creating: created)
-        case .restore(.replace(.numbered(let id), let change, _, _)):
-            let machine = state.machine(id)
-            name = machine?.name.text ?? ""
-            try add(change.hostSettings, in: change.configuration, creating: created)
-            add(change.requirements.disks.added(to: machine?.requirements.disks ?? []), creating: created)
-            add(change.requirements.interfaces, besides: machine?.requirements.interfaces ?? [])
-            add(devices: change.requirements.devices, besides: machine?.requirements.devices ?? [])
-        case .restore(.create(let creation, _)): try add(creation, creating: created)
+        case .restore(.replace(.numbered(let id), let change, _, _)): try add(change, of: state.machine(id), creating: created)
+        case .machine(.numbered(let id), .change(let whole)):
+            if let change = whole.configuration { try add(change, of: state.machine(id), creating: created) }
+        case .restore(.create(let inner, _)), .restore(.despiteLock(_, let inner)): try add(inner, creating: created)
         case .createAccount(let account) where account.role == .administrator:
             name = account.name
             let identity = account.externalIdentity.map { " for \(APIRefusal.shown($0.subject)) of \(APIRefusal.shown($0.issuer))" } ?? ""
@@ -108,6 +106,24 @@ package struct ReturnReview {
         case .changeSettings(let change): add(change)
         case .alerts(.configure(let change)): try add(change)
         default: break
+        }
+    }
+
+    private mutating func add(_ change: ConfigurationChange, of machine: VirtualMachine?, creating created: Set<String>) throws(APIRefusal)
+    {
+        name = machine?.name.text ?? ""
+        try add(change.hostSettings, in: change.configuration, creating: created)
+        let disks: [MachineDisk] = change.requirements.disks.added(to: machine?.requirements.disks ?? [])
+        add(disks, creating: created)
+        add(change.requirements.interfaces, besides: machine?.requirements.interfaces ?? [])
+        add(devices: change.requirements.devices, besides: machine?.requirements.devices ?? [])
+        guard isDescribed, let machine else { return }
+        // The machine's users would read the disk of other people.
+        for disk in disks where !volumePaths.contains(StoragePath.normalized(disk.path)) {
+            guard let volume = state.volume(atPathOnServers: disk.path), !volume.isApproved, volume.madeWith != machine.id,
+                volume.group != machine.group || (machine.group == nil && volume.owner != machine.owner)
+            else { continue }
+            settings.append(("the disk \(Self.quoted(volume.name.text)) of other owners", "volume \(disk.path) \(disk.access.rawValue)"))
         }
     }
 

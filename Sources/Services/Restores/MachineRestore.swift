@@ -25,6 +25,8 @@ package struct MachineRestore {
     private let state: PoolView
     private let review: HypervisorReview
     private var volumes: RestoredVolumes
+    /// The lineages of the disks that go to the bin, by device. The new disks take their places.
+    private var inherited: [String: String] = [:]
     /// The repositories of an existing machine, by device. Its disks may have moved since the backup.
     private var homes: [(device: String, repository: Repository)] = []
 
@@ -86,7 +88,7 @@ package struct MachineRestore {
             notes.append("The pool lacks the machine's former group \(APIRefusal.shown(former)).")
         }
         try restoreDisks(&settings, for: name, group: group, volumeAccess(in: group), keepsNames: !isCopy, shares: mustBeOriginal)
-        try restoreBootFiles(&settings, for: name, group: group)
+        try restoreBootFiles(&settings, for: name)
         for rule in (saved.rules ?? []).prefix(16) where !mustBeOriginal && !isCopy {
             notes.append("The machine is no longer in the rule \(APIRefusal.shown(rule)). `ovm rule set NAME --add \(name)` adds it.")
         }
@@ -106,21 +108,24 @@ package struct MachineRestore {
         return machine.command
     }
 
-    /// A restore must not write to the server's own folders, so these files become volumes.
-    private mutating func restoreBootFiles(_ settings: inout DomainSettings, for name: VirtualMachineName, group: GroupReference?)
-        throws(APIRefusal)
-    {
+    /// A restore must not write to the server's own folders, so these files become volumes. They get no group, because a user must not
+    /// choose what a server reads as a kernel.
+    private mutating func restoreBootFiles(_ settings: inout DomainSettings, for name: VirtualMachineName) throws(APIRefusal) {
         let folders: [Repository] = state.repositories.filter { $0.place.kind.hasFiles && $0.job == nil }
         let home: Repository? = folders.first { volumes.definitions.first?.repository == .numbered($0.id) } ?? folders.first
         for file in BootFile.allCases {
-            guard let path = file.path(in: settings), lostBootFiles.contains(path), source.has(file.image) else { continue }
+            guard let path = file.path(in: settings), source.has(file.image) else { continue }
+            guard lostBootFiles.contains(path) else {
+                notes.append("The machine boots from the server's file \(APIRefusal.shown(path)), which may differ from the saved one.")
+                continue
+            }
             guard let home else {
                 notes.append("The boot file \(APIRefusal.shown(path)) comes back only if the pool has a repository in a folder.")
                 continue
             }
             var files: RestoredVolumes = try RestoredVolumes(from: source, repository: home.name.text, beside: volumes.survivors, state)
             let stem: String = "\(name.text.prefix(70))-\(file.rawValue)"
-            let restored: String = try files.add(file.image, .iso, named: stem, after: stem, formerRepository: nil, group: group)
+            let restored: String = try files.add(file.image, .iso, named: stem, after: stem, formerRepository: nil, group: nil)
             settings[keyPath: file.setting] = restored
             preparations += files.definitions.map { .createVolume($0) }
             notes.append("This server lacks the boot file \(APIRefusal.shown(path)). The machine gets it from the backup, as \(restored).")
@@ -170,7 +175,7 @@ package struct MachineRestore {
                 disk.target = try volumes.add(
                     disk.virtualDevice, known?.isISO == true ? .iso : .disk, named: keepsNames ? known?.volume : nil, after: name.text,
                     formerRepository: repositoryName(for: disk.virtualDevice, formerly: known?.repository), group: group,
-                    lineage: keepsNames ? known?.lineage : nil)
+                    lineage: keepsNames ? lineage(of: known, for: disk, shares: shares) : inherited[disk.virtualDevice])
             } else if let kept = present.first(where: { $0.virtualDevice == disk.virtualDevice }), !disk.isCDROM || !kept.isCDROM {
                 // The disk may have moved since the backup has left it out, or may have taken the place of a CD drive.
                 disk = kept
@@ -195,6 +200,13 @@ package struct MachineRestore {
         notes += volumes.notes
         guard let lost = source.devices.first(where: { device in !disks.contains { $0.virtualDevice == device } }) else { return }
         throw source.damaged("Its vm.cfg does not have the disk \(APIRefusal.shown(lost)).")
+    }
+
+    /// Nil if the new volume is only a copy of a disk that other machines have. Two disks with one lineage would be taken for each other.
+    private func lineage(of known: SavedMachine.Disk?, for disk: DiskConfiguration, shares: Bool) -> String? {
+        guard let lineage = known?.lineage, shares || disk.access == .write else { return nil }
+        let identity: UniqueIdentifier? = UniqueIdentifier(lineage)
+        return state.volumes.contains { $0.kind == .disk && $0.lineage == identity && $0.wasReady } ? nil : lineage
     }
 
     private mutating func noteHomes(of disks: [DiskConfiguration]) {
@@ -262,7 +274,12 @@ package struct MachineRestore {
         noteHomes(of: present.disks)
         volumes.tagKeys = Set(machine.tags.keys.map(\.text))
         let access = VolumeAccess(group: machine.group, owner: machine.owner, state: state)
+        for disk in present.disks where !keepsDisks && disk.access == .write {
+            guard let volume = disk.hostPath.flatMap(state.volume(atPathOnServers:)), volume.madeWith == machine.id else { continue }
+            inherited[disk.virtualDevice] = volume.lineage.description
+        }
         try restoreDisks(&settings, for: machine.name, group: nil, access, keepsNames: false, present: present.disks)
+        try restoreBootFiles(&settings, for: machine.name)
         // A disk that no backup has must not go to the bin.
         if !keepsDisks, let device = SkippedDisks(of: machine, in: state).devices.first(where: source.has) {
             throw APIRefusal(
@@ -379,7 +396,7 @@ package struct MachineRestore {
         notes.append("\(lost) That disk comes from the backup, so it is older than the machine's other disks.")
         return try volumes.add(
             disk.virtualDevice, known.isISO ? .iso : .disk, named: known.volume, after: machine.name.text,
-            formerRepository: known.repository, group: nil, lineage: known.lineage)
+            formerRepository: known.repository, group: nil, lineage: lineage(of: known, for: disk, shares: true))
     }
 
     package mutating func attach(_ device: String?, to machine: VirtualMachine) throws(APIRefusal) -> PoolCommand {

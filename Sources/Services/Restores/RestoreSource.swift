@@ -12,7 +12,23 @@ package struct RestoreSource: Sendable {
     /// Whether pieces that cannot be read become zeros.
     package var allowsHoles = false
 
+    /// Whether an older backup has a later time. One of the two clocks was wrong, so nobody knows how new this backup is.
+    private var hasWrongTime: Bool = false
+
     package init(_ listed: ListedBackup) { self.listed = listed }
+
+    /// All backups of a target.
+    package static func all(_ listed: [ListedBackup]) -> [RestoreSource] {
+        var sources: [RestoreSource] = listed.map(RestoreSource.init)
+        var latest: [[String]: PoolTime] = [:]
+        for position in sources.indices.sorted(by: { listed[$0].stored.sequence < listed[$1].stored.sequence }) {
+            let backup: ListedBackup = listed[position]
+            let former: PoolTime = latest[backup.lineage] ?? .zero
+            sources[position].hasWrongTime = backup.stored.time + .seconds(300) < former
+            latest[backup.lineage] = max(former, backup.stored.time)
+        }
+        return sources
+    }
 
     package var backup: StoredBackup { listed.stored }
     package var target: BackupName { listed.target }
@@ -21,7 +37,7 @@ package struct RestoreSource: Sendable {
     package var shortName: String { String(backup.id.prefix(8)) }
 
     /// Whether the backup shows this time or an earlier one. Nil allows any time.
-    package func isMade(by time: PoolTime?) -> Bool { time.map { backup.time <= $0 } ?? true }
+    package func isMade(by time: PoolTime?) -> Bool { time.map { !hasWrongTime && backup.time <= $0 } ?? true }
 
     package func has(_ disk: String) -> Bool { backup.disks.contains { $0.name == disk } }
 
@@ -32,7 +48,7 @@ package struct RestoreSource: Sendable {
     package func isDoubtful(in state: PoolView) -> Bool { state.isDoubtful(listed) }
 
     /// Whether this is an older backup of the same machine or pool.
-    func precedes(_ other: RestoreSource) -> Bool {
+    package func precedes(_ other: RestoreSource) -> Bool {
         backup.subject.identifier == other.backup.subject.identifier && backup.subject.kind == other.backup.subject.kind
             && backup.sequence < other.backup.sequence && listed.lineage == other.listed.lineage
     }

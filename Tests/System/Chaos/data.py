@@ -6,7 +6,7 @@ The seed decides the order of the steps, their machines, and the sizes and bytes
 import argparse, contextlib, http.client, itertools, os, random, shutil, sys, tempfile, time
 from pathlib import Path
 
-import data_steps_files, data_steps_proof  # noqa: F401 (they add their steps to STEPS)
+import data_steps_edges, data_steps_files, data_steps_proof  # noqa: F401 (they add their steps to STEPS)
 from data_steps import STEPS, Turn
 from data_truth import SETTINGS, WORKS, Verdict
 from data_world import Site

@@ -363,8 +363,8 @@ def pasted_sheet(turn):
         pool.ask("DELETE", "backup-targets/old")
         pool.ovm(f"backup target create old {folder}/old --key-file {folder}/sheet")
         turn.check(ALERT, has_alert(pool, "alert-backup-key-guessable"), "A key that everybody can guess has no alert.")
-        for _ in range(2):
-            pool.ovm(f"backup target rekey old --sheet {folder}/new")
+        pool.ovm(f"backup target rekey old --sheet {folder}/new")
+        turn.check(SECRET, not pool.accepts(f"backup target rekey old --sheet {folder}/new"), "A used sheet has counted as a new key.")
         turn.check(SECRET, not opens(folder / "old", title), "The former key still opens the target.")
         pool.ask("DELETE", "backup-targets/old")
         turn.check(SECRET, pool.accepts(f"backup target create old {folder}/old --key-file {folder}/new"), "The new sheet opens nothing.")

@@ -7430,6 +7430,20 @@ nonisolated struct WireBackupTargetState: @unchecked Sendable {
     set {_uniqueStorage()._isReadingDue = newValue}
   }
 
+  var lostFrom: Int64 {
+    get {_storage._lostFrom}
+    set {_uniqueStorage()._lostFrom = newValue}
+  }
+
+  var lostUntil: Int64 {
+    get {_storage._lostUntil ?? 0}
+    set {_uniqueStorage()._lostUntil = newValue}
+  }
+  /// Returns true if `lostUntil` has been explicitly set.
+  var hasLostUntil: Bool {_storage._lostUntil != nil}
+  /// Clears the value of `lostUntil`. Subsequent reads from it will return its default value.
+  mutating func clearLostUntil() {_uniqueStorage()._lostUntil = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -25797,7 +25811,7 @@ nonisolated extension WireWriteReport: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BackupTargetState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0\u{3}is_reading_due\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}definition\0\u{1}home\0\u{3}changed_at\0\u{3}checked_at\0\u{1}checks\0\u{3}check_failure\0\u{3}expired_at\0\u{3}expiry_failure\0\u{3}is_expiry_due\0\u{2}\u{2}rejected\0\u{1}ledger\0\u{3}is_taken_over\0\u{3}is_suspect\0\u{3}is_check_due\0\u{3}is_reading_due\0\u{3}lost_from\0\u{3}lost_until\0")
 
   fileprivate class _StorageClass {
     var _definition: WireBackupTargetDefinition? = nil
@@ -25815,6 +25829,8 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
     var _isSuspect: Bool = false
     var _isCheckDue: Bool = false
     var _isReadingDue: Bool = false
+    var _lostFrom: Int64 = 0
+    var _lostUntil: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -25840,6 +25856,8 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
       _isSuspect = source._isSuspect
       _isCheckDue = source._isCheckDue
       _isReadingDue = source._isReadingDue
+      _lostFrom = source._lostFrom
+      _lostUntil = source._lostUntil
     }
   }
 
@@ -25873,6 +25891,8 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isSuspect) }()
         case 15: try { try decoder.decodeSingularBoolField(value: &_storage._isCheckDue) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._isReadingDue) }()
+        case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._lostFrom) }()
+        case 18: try { try decoder.decodeSingularInt64Field(value: &_storage._lostUntil) }()
         default: break
         }
       }
@@ -25930,6 +25950,12 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
       if _storage._isReadingDue != false {
         try visitor.visitSingularBoolField(value: _storage._isReadingDue, fieldNumber: 16)
       }
+      if _storage._lostFrom != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._lostFrom, fieldNumber: 17)
+      }
+      try { if let v = _storage._lostUntil {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 18)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -25954,6 +25980,8 @@ nonisolated extension WireBackupTargetState: SwiftProtobuf.Message, SwiftProtobu
         if _storage._isSuspect != rhs_storage._isSuspect {return false}
         if _storage._isCheckDue != rhs_storage._isCheckDue {return false}
         if _storage._isReadingDue != rhs_storage._isReadingDue {return false}
+        if _storage._lostFrom != rhs_storage._lostFrom {return false}
+        if _storage._lostUntil != rhs_storage._lostUntil {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -7,6 +7,7 @@ extension Message {
     /// Alert after 10 s: a target has backups that may lack a write, or may not show one moment.
     package static let alertBackupsDoubtful = Message(code: "alert-backups-doubtful")
     /// Alert after 10 s: a backup plan is on and selects no machine.
+    package static let alertBackupLacksBootFiles = Message(code: "alert-backup-lacks-boot-files")
     package static let alertBackupPlansEmpty = Message(code: "alert-backup-plans-empty")
     /// Alert after 10 s: the last good backup of a machine is too old.
     package static let alertBackupsOld = Message(code: "alert-backups-old")
@@ -30,6 +31,7 @@ extension Message {
     package static let backupDiskUnusable = Message(code: "backup-disk-unusable")
     package static let backupFreezeFailed = Message(code: "backup-freeze-failed")
     package static let backupLedgerFull = Message(code: "backup-ledger-full")
+    package static let backupsHeldForDisks = Message(code: "backups-held-for-disks")
     package static let backupsWereRead = Message(code: "backups-were-read")
     package static let backupGivenUp = Message(code: "backup-given-up")
     package static let backupIsAmbiguous = Message(code: "backup-is-ambiguous")
@@ -90,6 +92,9 @@ extension Message {
     package static let backupTargetTakenOver = Message(code: "backup-target-taken-over")
     package static let backupUnreadable = Message(code: "backup-unreadable")
     package static let diskRestoredWithHoles = Message(code: "disk-restored-with-holes")
+    package static let changeBootFileFirst = Message(code: "change-boot-file-first")
+    package static let lastBackupDoubtful = Message(code: "last-backup-doubtful")
+    package static let restoreMetRecovery = Message(code: "restore-met-recovery")
     package static let lastBackupUnusable = Message(code: "last-backup-unusable")
     package static let backupWaitsForCheck = Message(code: "backup-waits-for-check")
     package static let backupWaitsForDisks = Message(code: "backup-waits-for-disks")

@@ -1,6 +1,5 @@
 import MachineLifecycle
 import PoolModel
-import VMConfigFile
 
 /// Applies the commands about backups, and keeps their jobs in step with machines and servers.
 ///
@@ -257,9 +256,7 @@ enum BackupCommands {
 extension VirtualMachine {
     /// Names the boot files of the machine, for a backup that lacks them.
     fileprivate var omissionOfBackup: Message {
-        do throws(DomainConfigurationError) {
-            let files = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings.ownBootFiles
-            return files.isEmpty ? .empty : .backupLacksBootFiles(files: files)
-        } catch { return .empty }
+        let files: [String] = bootFiles
+        return files.isEmpty ? .empty : .backupLacksBootFiles(files: files)
     }
 }

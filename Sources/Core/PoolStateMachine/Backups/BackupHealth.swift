@@ -37,7 +37,8 @@ extension PoolState {
         return targets.map { target in
             let own = plans.filter { $0.definition.targets.contains(target) }
             var result = results.first { $0.target == target }
-            if let good = result?.good, let doubt = backups.targets[target]?.doubt(about: good.backup) {
+            let missedWrite: Message? = result?.doubtedSince == nil ? nil : .lastBackupDoubtful
+            if let good = result?.good, let doubt = backups.targets[target]?.doubt(about: good.backup) ?? missedWrite {
                 result?.good = nil
                 if result?.failure.isEmpty == true { result?.failure = doubt }
             }
@@ -108,6 +109,9 @@ extension PoolState {
             doubtsFinding
                 ?? finding("backup-tracking", { $0.result?.good?.reading == .trackingWrong }) { .alertBackupTracking(count: $0, vms: $1) },
             finding("backup-freeze", hasFailedFreeze) { .alertBackupFreezeFailed(count: $0, vms: $1) },
+            finding("backup-boot-files", { $0.result?.good?.lacksBootFiles == true && !$0.plans.isEmpty }) {
+                .alertBackupLacksBootFiles(count: $0, vms: $1)
+            },
         ]
         let ofTargets = backups.targetsInOrder.map { target -> AlertFinding? in
             guard let cause = fault(of: target) else { return nil }

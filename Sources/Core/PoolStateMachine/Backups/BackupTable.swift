@@ -240,10 +240,21 @@ package struct BackupTable: Hashable, Sendable {
         results[machine] = nil
     }
 
+    /// The lost end of the log may have had disks that only the backups of that time have now.
+    mutating func noteRecovery(at time: PoolTime) {
+        for target in targetsInOrder {
+            let known: PoolTime = allResults.filter { $0.target == target.name && $0.good != nil }.map(\.since).max() ?? .zero
+            targets[target.name]?.lostSpan = min(target.lostSpan?.lowerBound ?? known, known, time)...time
+        }
+    }
+
     /// The backups at all targets have trusted the same record of writes.
     private mutating func doubt(_ machine: VirtualMachineID?, since time: PoolTime) {
         for result in results(of: machine) where result.since > time {
             changeResult(of: machine, at: result.target, time) { $0.doubtedSince = min($0.doubtedSince ?? time, time) }
+            // The reading before the retention marks them at the target.
+            targets[result.target]?.isExpiryDue = true
+            targets[result.target]?.isReadingDue = true
         }
     }
 

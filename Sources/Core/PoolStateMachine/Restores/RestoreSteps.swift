@@ -104,6 +104,23 @@ enum RestoreSteps {
 
     // MARK: The end
 
+    /// Ends the unfinished restores at a recovery, and keeps all disks. The lost end of the log may have cancelled one, or may have given
+    /// its disks to the guest (hazard B21).
+    static func giveUpAll(_ state: inout PoolState) {
+        for job in state.restores.jobs where job.step == .fetching && job.tested == nil {
+            let disks: [Volume] = job.volumes.compactMap { state.volumes[$0] }
+            for var volume in disks {
+                volume.wasReady = true
+                state.storage.store(volume, at: state.appliedIndex)
+            }
+            var next: RestoreJob = job
+            next.volumes = []
+            let cause: Message = .restoredDisksUnused(volumes: disks.map(\.name), cause: .restoreMetRecovery)
+            next.step = .cleaning(.failed, cause: cause.bounded)
+            state.restores.store(next)
+        }
+    }
+
     /// Records the result of a test, and begins to remove all that the job has made.
     static func conclude(_ job: RestoreJob, _ result: PoolTaskState, cause: Message, _ state: inout PoolState) {
         if case .test(let id, let backup, _) = job.purpose, result != .cancelled, let original = state.machines[id] {

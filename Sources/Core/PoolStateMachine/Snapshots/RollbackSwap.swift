@@ -55,6 +55,7 @@ struct RollbackSwap {
             (new.kind, new.madeWith) = (.disk, machine.id)
             if var old = disk.replaces.flatMap({ state.volumes[$0] }) {
                 (new.madeWith, new.owner) = (old.madeWith, old.owner)
+                if state.context.decides(by: .volumeKnowsItsPast) { new.predecessor = old.lineage }
                 complete.disks.append(SnapshotDisk(volume: old.id, name: old.name, path: state.path(of: old)))
                 let name = machine.snapshotVolume("disk\(complete.disks.count)", of: snapshot.id)
                 if state.volumes.named(name) == nil { old.name = name }

@@ -38,6 +38,10 @@ extension PoolStorage {
     /// - Parameter sight: the text has only names that this sight includes.
     func user(of volume: Volume, in table: MachineTable, seenBy visibility: Visibility = .everything) -> (cause: Message, remedy: Message)?
     {
+        if volume.kind == .iso, volume.provenance == .backup, volume.wasReady, let machine = table.booting(from: path(of: volume)) {
+            guard visibility.sees(machine) else { return (.usedByOtherUser, .askManagerToDetach(kind: volume.kind)) }
+            return (.usedByMachine(vm: machine.name), .changeBootFileFirst(vm: machine.name))
+        }
         let users = machines(having: volume, in: table).compactMap { table[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: visibility.sees) else {

@@ -183,6 +183,10 @@ struct VolumePlanner {
         guard state.volumes.at(path) == nil else {
             throw Refused(.volumeNameTaken, .volumePathTaken(path: path))
         }
+        let isOfUser: Bool = state.role(of: principal).map { $0 < .manager } ?? false
+        if volume.kind == .iso, isOfUser, state.context.decides(by: .volumeKnowsItsPast), state.namesBootFile(path) {
+            throw Refused(.volumeNameTaken, .volumePathUsedByMachine(path: path))
+        }
         guard !isAdopted, !state.machines.conflicting(with: MachineDisk(path, .write)).isEmpty else { return }
         throw Refused(.volumeNameTaken, .volumePathUsedByMachine(path: path))
     }

@@ -130,7 +130,7 @@ struct AgentProcess {
         let hypervisor = MeasuredHypervisor(networks?.hypervisor ?? (machines as any HypervisorPort), factory: store)
         let network = try makeNetwork(configuration, certificates, loops.next())
         var storageSettings = VolumeStorageSettings()
-        storageSettings.now = { [poolClock] in poolClock.now().wall }
+        storageSettings.now = { [poolClock] in poolClock.now().wall + poolClock.doubt }
         storageSettings.provenNow = { [poolClock] in poolClock.provenTime() }
         if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
         if configuration.hypervisor == .xen { storageSettings.dmsetup = "/sbin/dmsetup" }

@@ -94,6 +94,20 @@ enum BackupWords {
         changed outside the pool's record.}{reading=no-base? It has read a whole disk, because it had no earlier backup to compare it \
         with.}{reading=tracking-wrong? It has read all data, because the storage had not shown all changes.}
         """,
+        .alertBackupLacksBootFiles: """
+        The last backup of {count>1?these machines|this machine} lacks the kernel or the ramdisk: {vms}. => Put the file that the vm.cfg \
+        names on the server again. The alert ends with the next backup that has it.
+        """,
+        .backupsHeldForDisks: """
+        The retention keeps {count} old backups of "{vm}", because each is the last one of a disk that the machine no longer has. => \
+        Delete the disks that nobody needs[: `ovm disk ls`].
+        """,
+        .restoreMetRecovery: """
+        The pool was recovered, and does not know how this restore has ended. A guest may have written to these disks. => Look for a \
+        newer description of the machine[ with `ovm alert ls`] before you delete them, or restore again.
+        """,
+        .lastBackupDoubtful: "The last backup may lack a write. => Back the machine up again.",
+        .changeBootFileFirst: "Give \"{vm}\" another kernel or ramdisk first.",
         .backupLacksBootFiles: """
         The machine boots from files of its server that the backup does not have: {files}. Keep a copy of them.
         """,

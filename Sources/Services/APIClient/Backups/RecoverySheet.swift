@@ -35,12 +35,17 @@ package enum RecoverySheet {
     package static func key(in text: String) -> String? {
         let lines: [String] = Self.lines(of: text)
         let isSheet: Bool = text.contains(#/RECOVERY\s+SHEET/#)
+        // A page may have been wrapped inside the key.
+        if isSheet, let match = text.firstMatch(of: #/Key:((?:[\s>]*[0-9a-z]{4}[\s>]*-){7}[\s>]*[0-9a-z]{4})[\s>]+Print\s/#) {
+            return String(match.1.filter { !$0.isWhitespace && $0 != ">" })
+        }
+        if isSheet, text.contains(#/Key:[\s>]*Print\s+this\s+sheet/#) { return nil }
         for line in lines where isSheet || line.hasPrefix("Key:") {
             if let match = line.firstMatch(of: #/(?:^|\s)Key:\s+(.+?)(?:\s+Print\s+this\s+sheet|$)/#) { return String(match.1) }
         }
         // A page may have been wrapped behind the label.
         if isSheet { return text.firstMatch(of: #/\sKey:\s+(\S+)\s+Print\s/#).map { String($0.1) } }
-        return lines.count == 1 ? lines[0] : nil
+        return lines.count == 1 && !lines[0].hasPrefix("# ") ? lines[0] : nil
     }
 
     /// The keys that a file may have given to an existing target, the most likely first. Release 0.1.0 took the first line of each file
@@ -53,7 +58,7 @@ package enum RecoverySheet {
     }
 
     private static func lines(of text: String) -> [String] {
-        text.split(whereSeparator: \.isNewline).map {
+        text.trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline).map {
             String($0.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
         }
         .filter { !$0.isEmpty }

@@ -73,7 +73,17 @@ struct BackupTargetHandlers: Handlers {
         _ request: APIRequest, _ given: ChangeBackupTargetRequest
     ) async throws(APIRefusal) -> Reply<BackupTargetDocument> {
         let name = try BackupHandlers.name(request.parameter("name"))
+        guard given.newKey != nil else { return try await change(name, as: given, request) }
         let wanted: ChangeBackupTargetRequest = try await changingKey(of: name, as: given, request)
+        // A repetition is safe without the idempotency key, and the answer of an earlier request would hide the new key from the pool.
+        do throws(APIRefusal) { return try await change(name, as: wanted, request.with(idempotencyKey: nil)) } catch {
+            throw .outcomeUnknown("The target has the new key, but the pool may not know it. Keep that key. \(error.problem.whole)")
+        }
+    }
+
+    private func change(_ name: BackupName, as wanted: ChangeBackupTargetRequest, _ request: APIRequest) async throws(APIRefusal)
+        -> Reply<BackupTargetDocument>
+    {
         try Self.requireOneUse(wanted.readOnly, wanted.takeOver)
         // The end of each job changes the version too. A retry that opened the target again could be too late each time.
         var opened: BackupTargetDefinition?
@@ -110,7 +120,7 @@ struct BackupTargetHandlers: Handlers {
         return try await answer(after: written, name, isNew: false, request)
     }
 
-    /// Gives the target its new key, if the request has one. Returns the change that tells the pool. If that one fails, all jobs fail too,
+    /// Gives the target its new key. Returns the change that tells the pool. If that one fails, all jobs fail too,
     /// and the same request repairs it. The other order could leave the former key valid without a word.
     private func changingKey(of name: BackupName, as given: ChangeBackupTargetRequest, _ request: APIRequest) async throws(APIRefusal)
         -> ChangeBackupTargetRequest
@@ -118,9 +128,11 @@ struct BackupTargetHandlers: Handlers {
         guard let key = given.newKey else { return given }
         var change: ChangeBackupTargetRequest = ChangeBackupTargetRequest()
         change.newKey = key
-        guard change == given else {
-            throw APIRefusal(.badRequest, cause: "A new key needs a request of its own.", remedy: "Give only `newKey`.")
+        guard change == given, request.headers["if-match"] == nil else {
+            throw APIRefusal(.badRequest, cause: "A new key needs a request of its own.", remedy: "Give only `newKey`, and omit If-Match.")
         }
+        _ = try request.reason()
+        _ = try request.clientKey()
         change.newKey = nil
         change.key = key
         let state: PoolView = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
@@ -135,7 +147,11 @@ struct BackupTargetHandlers: Handlers {
         if let task = state.backupTasks(at: name).first ?? state.restoringTask(from: name), key != present.key {
             throw APIRefusal(PoolRefusal(.backupConflict, .backupTargetBusy(name: name, task: task)))
         }
-        do throws(BackupError) { try await backups.store.changeKey(of: present, to: key) } catch {
+        do throws(BackupError) {
+            try await backups.store.unlocking(present) { () async throws(BackupError) in
+                try await backups.store.changeKey(of: present, to: key)
+            }
+        } catch {
             throw APIRefusal(PoolRefusal(.backupTargetFailed, error.message))
         }
         return change

@@ -32,8 +32,8 @@ struct PoolRestoreHandlers: Handlers {
             throw APIRefusal(PoolRefusal(.backupNotFound, .noSuchBackupTarget(name: target)))
         }
         if let failure = listing.failure { throw APIRefusal(PoolRefusal(.backupTargetFailed, failure)) }
-        let backups = listing.backups.map(RestoreSource.init)
-        if let oldest = backups.min(by: { $0.backup.time < $1.backup.time }), !oldest.isMade(by: time) {
+        let backups = RestoreSource.all(listing.backups)
+        if let oldest = backups.min(by: { $0.backup.time < $1.backup.time }), let time, time < oldest.backup.time {
             throw APIRefusal(
                 .conflict, cause: "The oldest backup of the target is from \(APITime(oldest.backup.time)).", remedy: "Choose a later time.")
         }
@@ -169,7 +169,8 @@ struct PoolRestoreHandlers: Handlers {
             }
             documents.append(document)
         }
-        for deletion in deletions.suffix(4) { try await settle(deletion, request) }
+        // The new volumes can then have the same names.
+        for deletion in deletions.suffix(4) { try await api.awaitEnd(of: deletion, within: APILimits.adoptionTime, request) }
         return documents
     }
 
@@ -215,7 +216,7 @@ struct PoolRestoreHandlers: Handlers {
         let review = try ReturnReview(command, pool, api.review)
         if let refusal = review.refusal(unlessAmong: wanted.confirm) { throw refusal }
         guard !isTrial else { return }
-        for preparation in preparations { _ = try await writes.write(preparation, for: request) }
+        try await api.restoreBootFiles(preparations, for: request)
         let task = TaskID(try await writes.write(command, for: request.with(backup: chosen.source?.backup)).index.number)
         (document.status, document.task) = ("restored", try await state(request).task(task)?.id.number)
     }
@@ -300,8 +301,12 @@ struct PoolRestoreHandlers: Handlers {
         case .account(let account): return try reading.command(account, at: clock.now().wall)
         case .network(let network): return try NetworkHandlers.command(network)
         case .device(let device): return try reading.command(device)
-        case .iso(let file, let source): return try reading.command(file, from: source)
-        case .template(let template, let source): return try reading.command(template, from: source, api.review)
+        case .iso(let file, let source):
+            document.note(source, ifOlderThan: wanted.asOf == nil ? backups : [])
+            return try reading.command(file, from: source)
+        case .template(let template, let source):
+            document.note(source, ifOlderThan: wanted.asOf == nil ? backups : [])
+            return try reading.command(template, from: source, api.review)
         case .rule(let rule, let members): return try reading.command(rule, with: members)
         case .plan(let plan): return try reading.command(plan)
         case .settings(let settings): return settings.command(in: reading.state)
@@ -332,15 +337,13 @@ struct PoolRestoreHandlers: Handlers {
     private func state(_ request: APIRequest) async throws(APIRefusal) -> PoolView {
         try await reads.look(request, .stale) { state, _ throws(APIRefusal) in state }.document
     }
+}
 
-    /// Waits a few seconds for the end of a deletion, so that the new volumes can have the same names.
-    private func settle(_ written: Written, _ request: APIRequest) async throws(APIRefusal) {
-        guard case .task(let task) = written.result else { return }
-        let end = clock.now().monotonic + APILimits.adoptionTime
-        while clock.now().monotonic < end, !Task.isCancelled {
-            let state = try await state(request)
-            guard state.task(task)?.state.hasEnded == false else { return }
-            await api.pool.appliedIndexes().change(from: state.appliedIndex, within: .milliseconds(500))
-        }
+extension RestoredObjectDocument {
+    /// The file may have been replaced since, by one that the later backups could not save.
+    fileprivate mutating func note(_ source: RestoreSource, ifOlderThan backups: [RestoreSource]) {
+        guard backups.contains(where: source.precedes) else { return }
+        savedAt = APITime(milliseconds: source.backup.time.milliseconds)
+        notes.append("The newest backup lacks its data. It comes from the older backup \(source.shortName), and may be out of date.")
     }
 }

@@ -134,7 +134,7 @@ struct RestoreHandlers: Handlers {
         {
             throw refusal
         }
-        for preparation in restore.preparations { _ = try await writes.write(preparation, for: request.with(idempotencyKey: nil)) }
+        try await api.restoreBootFiles(restore.preparations, for: request)
         let written = try await writes.write(command, for: request.with(backup: source.backup))
         let read = try await writes.lookAfter(written) { [notes = restore.notes] state, _ throws(APIRefusal) in
             // After a repeated request, the result is that of the first one.
@@ -149,17 +149,5 @@ struct RestoreHandlers: Handlers {
             return RestoreDocument(vm: name, backup: source.backup.id, task: task?.id.number, notes: notes)
         }
         return Reply(read.document, read, status: 202, headers: read.document.task.map { [.location(API.showTask.path("\($0)"))] } ?? [])
-    }
-}
-
-extension MachineRestore {
-    /// Only for administrators, because the answer tells which files this server has.
-    mutating func findLostBootFiles(for request: APIRequest, _ api: PoolAPI) async throws(APIRefusal) {
-        let paths: [String] = bootFiles.filter { $0.hasPrefix("/") }
-        guard !paths.isEmpty else { return }
-        let server: ServerID = try await api.reads.look(request, .stale) { _, context throws(APIRefusal) in context.answeredBy }.document
-        do throws(VolumeError) { lostBootFiles = Set(paths).subtracting(try await api.volumes.targets(of: paths, on: server).keys) } catch {
-            throw APIRefusal(error)
-        }
     }
 }

@@ -60,19 +60,20 @@ struct SnapshotHandlers: Handlers {
     func createSnapshot(_ request: APIRequest, _ wanted: CreateSnapshotRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
         if let text = wanted.description { try ConfigurationEdit.checkDescription(text) }
         var definition = SnapshotDefinition(name: try await name(wanted.name, otherwise: "", request))
-        (definition.description, definition.lifetimeSeconds) = (wanted.description ?? "", wanted.lifetimeSeconds)
+        (definition.description, definition.lifetimeSeconds) = (wanted.description ?? "", lifetime(wanted.lifetimeSeconds))
         (definition.freezes, definition.hasMemory) = (wanted.freeze ?? false, wanted.memory ?? false)
         return try await MachineActionHandlers(api: api).beginTask(.snapshot(.create(definition)), request)
     }
 
     func changeSnapshot(_ request: APIRequest, _ wanted: ChangeSnapshotRequest) async throws(APIRefusal) -> Reply<SnapshotDocument> {
-        let change = SnapshotRequest.setExpiry(try Self.name(request.parameter("snapshot")), lifetimeSeconds: wanted.lifetimeSeconds)
+        let change = SnapshotRequest.setExpiry(
+            try Self.name(request.parameter("snapshot")), lifetimeSeconds: lifetime(wanted.lifetimeSeconds))
         return try await writes.write(.machine(try References.machine(request), .snapshot(change)), for: request, Self.snapshot(request))
     }
 
     func rollBackToSnapshot(_ request: APIRequest, _ wanted: RollbackRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
         var present = SnapshotDefinition(name: try await name(wanted.keepAs, otherwise: "before-rollback-", request))
-        present.lifetimeSeconds = wanted.lifetimeSeconds
+        present.lifetimeSeconds = lifetime(wanted.lifetimeSeconds)
         let past = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
             try PastMachine(request.parameter("snapshot"), of: try state.machine(atPath: request.parameter("name")), state)
         }.document
@@ -100,5 +101,12 @@ struct SnapshotHandlers: Handlers {
             state.snapshots(of: try state.machine(atPath: request.parameter("name"))).map(\.name.text)
         }.document
         return try Self.name(([time] + (2...PoolLimits.snapshotsOfMachine).map { "\(time)-\($0)" }).first { !taken.contains($0) } ?? time)
+    }
+}
+
+extension SnapshotHandlers {
+    /// A snapshot must not expire at once when a slow clock is set right. The pool refuses a value that is out of range.
+    fileprivate func lifetime<Seconds: FixedWidthInteger>(_ seconds: Seconds?) -> Seconds? {
+        seconds.map { $0 > 0 && $0 < Int32.max ? $0 + Seconds(api.clock.doubt.components.seconds) : $0 }
     }
 }

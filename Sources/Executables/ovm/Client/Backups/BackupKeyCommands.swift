@@ -28,14 +28,17 @@ extension BackupTargetCommand {
                 let all: [BackupTargetDocument] = try await client.readAll(BackupAPI.listBackupTargets).elements
                 let address: String = try ListedObject(name, of: "backup target", among: all) { $0.name }.document.address
                 let file: SheetFile = SheetFile(path: sheet, name: name, address: address)
-                let key: String = file.formerKey ?? RecoverySheet.newKey()
-                let isReused: Bool = file.formerKey != nil
+                // A sheet without the mark is from a finished command, and its key may be the one that must end.
+                let mark: String = sheet + ".unfinished"
+                let unfinished: String? = FileManager.default.fileExists(atPath: mark) ? file.formerKey : nil
+                let key: String = unfinished ?? RecoverySheet.newKey()
                 try file.store(key)
+                _ = FileManager.default.createFile(atPath: mark, contents: nil)
                 var request: ChangeBackupTargetRequest = ChangeBackupTargetRequest()
                 request.newKey = key
                 let target: BackupTargetDocument = try await client.call(BackupAPI.changeBackupTarget, name, body: request)
-                let result: String = isReused ? "has the key that was in \(sheet) already" : "has a new key"
-                try console.confirm(target, "The backup target \(name) \(result). Store the recovery sheet \(sheet) outside the pool.")
+                unlink(mark)
+                try console.confirm(target, "The backup target \(name) has a new key. Store the recovery sheet \(sheet) outside the pool.")
             }
         }
     }
