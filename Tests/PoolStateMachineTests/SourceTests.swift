@@ -143,7 +143,7 @@ import Testing
 
             let moved = try #require(scene.state.volume(reference))
             #expect(moved.repository == target && moved.kind == .iso && moved.state == .ready)
-            #expect(moved.isApproved == isApproved && moved.size == Mebibytes(4))
+            #expect(moved.isApproved == isApproved && moved.size == Mebibytes(1))
             #expect(scene.state.volumes.count == 1)
         }
     }

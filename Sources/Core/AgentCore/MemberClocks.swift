@@ -128,7 +128,9 @@ extension Agent {
     /// Agrees on the time again once a second, and after a jump of this server's clock.
     private mutating func followClocks() {
         guard let known = clocks.agreed, now.monotonic - known.time.monotonic < .seconds(1) else { return agreeOnTime() }
-        if !known.isOwnClockWrong, known.wall(at: now) != now.wall { agreeOnTime() }
+        // An agent that starts learns the pool's time only with its log.
+        let isBehindLog: Bool = known.isProven && raft.configuration.voters.count == 1 && now.wall + known.tolerance < state.poolTime
+        if isBehindLog || !known.isOwnClockWrong && known.wall(at: now) != now.wall { agreeOnTime() }
     }
 
     /// Reports a voter's clock to all members. Each of them stamps and deletes data, and a voter may become master.

@@ -31,8 +31,9 @@ def confirming(pool, line):
     for _ in range(3):
         try:
             return pool.ovm(line)
-        except Failure as refusal:
-            line += "".join(f" --confirm {code}" for code in set(re.findall(r"--confirm (\w+)", str(refusal))))
+        except Failure:
+            answer = (pool.site.logs / "commands.log").read_text().rpartition("$ ovm ")[2]
+            line += "".join(f" --confirm {code}" for code in set(re.findall(r"--confirm (\w+)", answer)) if code not in line)
     return pool.ovm(line)
 
 
@@ -82,6 +83,9 @@ def disk_of_lost_log(turn):
         recover(pool, survivor)
         shutil.rmtree(pool.folder / "second")
         has_alert(pool, "alert-descriptions-newer")
+        # The lost log has deleted the first backups.
+        pool.accepts("backup target check vault")
+        pool.ovm("backup target check vault --accept-loss")
         run_plan(pool)
         pool.accepts("vm reset-status erp")
         run_plan(pool)
@@ -144,8 +148,10 @@ def slow_clock_alone(turn):
     """The clock of a pool's only server is two days behind its log for a while."""
     with small_pool(turn) as pool:
         run_plan(pool)
-        right, now = pool.look("erp").disks, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 60))
+        right, now = pool.look("erp").disks, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
         set_clock(turn, pool, pool.servers[0], -2 * DAY)
+        # The plan would run again after each jump of the clock.
+        pool.ovm("backup plan set nightly --off")
         pool.ovm("disk create old --size 1M")
         pool.ovm("disk delete old")
         scribble(turn, *pool.paths("erp").values())

@@ -1,6 +1,6 @@
 import AgentPorts
 
-/// What the readers of a volume must know of its journal. The default is that of a file system that was shut down.
+/// The facts about a volume's journal that its readers need. The default is that of a file system that was shut down.
 struct Recovery: Sendable {
     /// The result of a replay.
     var overlay: VolumeOverlay?

@@ -6,8 +6,9 @@ extension Message {
     package static let alertBackupKeyGuessable = Message(code: "alert-backup-key-guessable")
     /// Alert after 10 s: a target has backups that may lack a write, or may not show one moment.
     package static let alertBackupsDoubtful = Message(code: "alert-backups-doubtful")
-    /// Alert after 10 s: a backup plan is on and selects no machine.
+    /// Alert after 10 s: the last backup of a machine in a plan lacks its kernel or its ramdisk.
     package static let alertBackupLacksBootFiles = Message(code: "alert-backup-lacks-boot-files")
+    /// Alert after 10 s: a backup plan is on and selects no machine.
     package static let alertBackupPlansEmpty = Message(code: "alert-backup-plans-empty")
     /// Alert after 10 s: the last good backup of a machine is too old.
     package static let alertBackupsOld = Message(code: "alert-backups-old")

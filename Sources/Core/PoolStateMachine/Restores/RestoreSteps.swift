@@ -115,7 +115,7 @@ enum RestoreSteps {
             }
             var next: RestoreJob = job
             next.volumes = []
-            let cause: Message = .restoredDisksUnused(volumes: disks.map(\.name), cause: .restoreMetRecovery)
+            let cause: Message = .restoredDisksUnused(volumes: disks.map(\.name), cause: Message.restoreMetRecovery)
             next.step = .cleaning(.failed, cause: cause.bounded)
             state.restores.store(next)
         }

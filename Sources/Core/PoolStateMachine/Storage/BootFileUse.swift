@@ -11,7 +11,7 @@ extension MachineTable {
 extension PoolState {
     /// Whether a machine boots from this path, or would do so after a rollback or as the clone of a template.
     func namesBootFile(_ path: String) -> Bool {
-        let others: [String] = snapshots.all.map(\.configuration) + templates.values.map(\.configuration)
+        let others: [String] = snapshots.all.values.map(\.configuration) + templates.values.map(\.configuration)
         return machines.booting(from: path) != nil || others.contains { ownBootFiles(in: $0).contains(path) }
     }
 }
@@ -25,5 +25,5 @@ private func ownBootFiles(in configuration: String) -> [String] {
     // Few machines have one, and parsing takes much longer than this search.
     let bytes: [UInt8] = Array(configuration.utf8)
     guard ["kernel", "ramdisk"].contains(where: { bytes.firstRange(of: $0.utf8) != nil }) else { return [] }
-    return (try? DomainConfigurationText.parse(configuration, file: "vm.cfg"))?.settings.ownBootFiles ?? []
+    do { return try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings.ownBootFiles } catch { return [] }
 }
