@@ -39,13 +39,47 @@ struct MachineBulkTests {
         }
     }
 
+    @Test("machines start by their order and delay, and stop in the reverse order")
+    func makesWaves() throws {
+        var machines = try ["app", "db", "dns", "web"].map(Self.machine)
+        (machines[1].startOrder, machines[1].startDelaySeconds, machines[1].status) = (1, 30, "PoweredOff")
+        (machines[2].startOrder, machines[2].startDelaySeconds, machines[2].status) = (0, 9, "Running")
+        let names = machines.map(\.name) + ["unknown"]
+
+        let up = MachineWave.waves(of: names, among: machines, .up, waits: true)
+        let down = MachineWave.waves(of: names, among: machines, .down, waits: true)
+
+        #expect(up.map(\.names) == [["dns"], ["db"], ["app", "web", "unknown"]] && up.map(\.delay) == [.zero, .seconds(30), .zero])
+        #expect(down.map(\.names) == up.reversed().map(\.names) && down.allSatisfy { $0.delay == .zero })
+    }
+
+    @Test("a wave begins after the one before it, unless that one hangs", arguments: [true, false])
+    func keepsOrder(hangs: Bool) async throws {
+        var first = MachineWave((10..<30).map { "vm\($0)" })
+        if hangs { first.patience = .zero }
+        let (released, release) = AsyncStream.makeStream(of: Never.self)
+        var told: [String] = []
+
+        let done = await MachineBulk.run([first, MachineWave(["last"])]) { end in
+            guard case .done(let machine) = end else { return }
+            told.append(machine.name)
+            if machine.name == "last" { release.finish() }
+        } _: { name throws(ClientError) in
+            if hangs, name == "vm10" { for await _ in released {} }
+            return try Self.machine(name)
+        }
+
+        #expect(done.count == 21 && told.drop { $0 != "last" }.contains("vm10") == hangs)
+        #expect(hangs || told.last == "last")
+    }
+
     @Test("a failure does not stop the others; each result is reported once, and at most eight operations run at once")
     func goesOn() async throws {
         let names = (10..<40).map { "vm\($0)" }
         let (now, most) = (Locked(0), Locked(0))
         var ends: [MachineBulk.End] = []
 
-        let done = await MachineBulk.run(names, tell: { ends.append($0) }) { name throws(ClientError) in
+        let done = await MachineBulk.run([MachineWave(names)], tell: { ends.append($0) }) { name throws(ClientError) in
             let running = now.withLockedValue { count in
                 count += 1
                 return count

@@ -176,7 +176,8 @@ struct FencingTests {
     func foreignEnded(isOtherGeneration: Bool) throws {
         let (scene, server, _) = try Self.scene()
         let record = try scene.record(of: server)
-        let generation = isOtherGeneration ? PoolGeneration.first.following(1) : .first
+        // A later generation would halt the agents.
+        let generation = isOtherGeneration ? PoolGeneration(1) : .first
         server.powerOff()
         let start = scene.now
         scene.slots[try #require(record.lease.slot)] = .beat(

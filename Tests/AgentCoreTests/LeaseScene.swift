@@ -107,6 +107,7 @@ final class LeaseScene {
     var passes: (_ message: PeerMessage, _ from: ServerID, _ to: ServerID) -> Bool = { _, _, _ in true }
     var latency = Duration.zero
     var expectsRefusal = false
+    var expectsHalt = false
     /// The first time at which an agent had applied FENCED for each server.
     private(set) var fences: [ServerID: (at: MonotonicInstant, cause: FenceCause)] = [:]
     private var ready: [() -> Void] = []
@@ -305,6 +306,9 @@ final class LeaseScene {
                 }
             case .notice(_, let message): server.notices.append(message)
             case .stopped: (server.agent, server.hasStopped) = (nil, true)
+            case .halt(let message) where expectsHalt:
+                server.notices.append(message)
+                server.agent = nil
             case .halt(let message), .retire(let message): Issue.record("an agent has halted: \(message)")
             case .answerWrite(_, .outcome(.refused(let refusal), _)) where !expectsRefusal:
                 Issue.record("a command was refused: \(refusal)")

@@ -90,7 +90,8 @@ struct CatalogueTests {
     /// Only the journal of a server has these messages, and their repair needs a terminal there.
     private static let ofJournal: [Message] = [
         .agentTooOld, .dataDiffersFromMajority, .dataDiffersFromMaster, .dataOfPeerDiffers, .entryUnreadable, .fencingNeedsSlots,
-        .logBehindSlot, .noMasterFound, .poolClockAhead, .poolDataLost, .serverDismissed, .thisServerRemoved, .wrongDataDirectory,
+        .logBehindSlot, .noMasterFound, .poolClockAhead, .poolDataLost, .poolHasSuccessor, .serverDismissed, .thisServerRemoved,
+        .wrongDataDirectory,
     ]
 
     @Test("the words for a browser have no command, option, request, log index, code or large number of MiB")

@@ -23,6 +23,43 @@ struct FenceTests {
         #expect(scene.state.servers[Self.beta]?.lease.fence?.ended == [EndedPlacement(machine: free, epoch: PlacementEpoch(1))])
     }
 
+    @Test("a machine that must be protected restarts unprotected if no server can protect it, and gets its protection back")
+    func restartsUnprotected() throws {
+        var scene = try PoolScene.protected()
+        let machine = try scene.runFreely(on: Self.beta)
+        scene.protect(machine, .on)
+        scene.fence(Self.beta)
+        for server in [PoolScene.one, PoolScene.three] { scene.confirm(server, .missing) }
+
+        scene.apply(.startMachine(machine), by: .master(PoolScene.one))
+
+        let placement = try #require(scene.state.machines[machine]?.placement)
+        #expect(placement.protection == .off && scene.state.events.events.contains { $0.kind == "vm-unprotected" })
+        for _ in 1...2 { scene.confirm(placement.server) }
+        #expect(scene.protection(of: machine) == .on)
+    }
+
+    @Test("a failover avoids a server whose repository hangs", arguments: [PoolScene.one, PoolScene.three])
+    func avoidsHangingStorage(hanging: ServerID) throws {
+        var scene = try PoolScene.protected()
+        let outcome = scene.apply(.createMachine(try StorageScene.machine("web", new: [try StorageScene.volume("data")])))
+        guard case .done(.machine(let machine)) = outcome else { throw SceneError(outcome: outcome) }
+        while let job = scene.state.storageJobs.keys.min() { scene.report(job, .done(StorageFindings())) }
+        scene.apply(.changeMachine(machine, MachineChange(preferredServers: [.numbered(Self.beta)])))
+        try scene.start(machine)
+        scene.observe(machine, .running)
+        scene.apply(.changeMachine(machine, MachineChange(preferredServers: [])))
+        var facts = PoolScene.sharedFacts()
+        facts.failedChecks = FailedChecks.none.adding(silent: [StorageScene.identity])
+        scene.apply(.serverFacts(server: hanging, session: scene.session(of: hanging), facts), by: .server(hanging))
+
+        scene.fence(Self.beta)
+        scene.apply(.startMachine(machine), by: .master(PoolScene.one))
+
+        let server = try #require(scene.state.machines[machine]?.placement?.server)
+        #expect(server != hanging && server != Self.beta)
+    }
+
     @Test("of FENCED and a HELLO that race, the second one is void; an agent that knows of FENCED returns in the same boot")
     func racesHello() throws {
         var scene = try PoolScene.protected()

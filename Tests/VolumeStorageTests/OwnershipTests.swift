@@ -66,6 +66,21 @@ struct OwnershipTests {
         #expect(try await world.other.bin(of: world.place).map(\.entry) == ["7-2-web"])
     }
 
+    @Test("no pool takes a repository over while its owner writes beats there", arguments: [true, false])
+    func waitsForOwner(isAlive: Bool) async throws {
+        let world = try await EngineWorld(.folder)
+        let slots = world.place.path(of: SlotVolume.name)
+        try Data("beat 1".utf8).write(to: URL(fileURLWithPath: slots))
+        let other = world.fixture.storage(pool: 9) { settings in
+            settings.waitForBeats = { if isAlive { _ = FileManager.default.createFile(atPath: slots, contents: Data("beat 2".utf8)) } }
+        }
+
+        let result = await world.perform(.takeOver(world.place, isKnown: false), 2, by: other)
+
+        #expect((result.cause != nil) == isAlive)
+        #expect(await world.storage.sightings(of: [world.place]).isEmpty != isAlive)
+    }
+
     @Test("a deleted disk comes back with its data, once", arguments: RepositoryKind.allCases)
     func restores(kind: RepositoryKind) async throws {
         let world = try await EngineWorld(kind)

@@ -181,7 +181,9 @@ package struct Agent: Sendable {
         case .factsRead(let facts): factsRead(facts)
         case .domainRestorerRead(let restorer): domainRestorerRead(restorer, &effects)
         case .holderReported(let status): holderReported(status, &effects)
-        case .slotsRead(let number, let contents): leases.slotsRead(number, contents, at: now.monotonic, &effects)
+        case .slotsRead(let number, let contents):
+            leases.slotsRead(number, contents, at: now.monotonic, &effects)
+            if let contents { lookForSuccessor(in: contents, &effects) }
         case .authorityMade(let authority): authorityMade(authority, &effects)
         case .transferMastership(let target): drive(.transferLeadership(target: target), &effects)
         case .power(let input): takePower(input, &effects)
@@ -270,7 +272,9 @@ package struct Agent: Sendable {
         // A halted agent asks for its lease too, and the pool must not take it for reachable.
         if !message.isAboutLease { duties.lastHeard[sender] = now.monotonic }
         switch message {
-        case .lease(let lease): leases.receive(lease, from: sender, at: now.monotonic, &effects)
+        case .lease(let lease):
+            leases.receive(lease, from: sender, at: now.monotonic, &effects)
+            if case .slotsRead(_, let contents) = lease { lookForSuccessor(in: contents, &effects) }
         case .raft(let raftMessage): drive(.received(raftMessage, from: sender), &effects)
         case .forward(let entry): forwarded(entry, from: sender, &effects)
         case .forwardRefused(let request, _): forwardRefused(request)

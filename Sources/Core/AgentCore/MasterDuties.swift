@@ -85,7 +85,8 @@ extension Agent {
         let isComplete = isMaster && isPoolComplete
         duties.starts.follow(state, at: now.monotonic, settings.starts)
         duties.starts.watch(state, on: identity.server, at: now.monotonic)
-        duties.starts.plan(state, isMaster: isMaster, isComplete: isComplete, at: now.monotonic, settings.starts)
+        let mayStart: Bool = isMaster && !leases.successors.awaitsFirstRead(state, at: now.monotonic)
+        duties.starts.plan(state, isMaster: mayStart, isComplete: isComplete, at: now.monotonic, settings.starts)
     }
 
     /// The reports about this server's automatic starts that have exceeded their time limit. They need no answer of the hypervisor.
@@ -154,7 +155,7 @@ extension Agent {
         let present = raft.configuration
         let choice = VoterChoice(
             master: identity.server, state.settings, silence: { duties.silence(of: $0, at: now.monotonic) },
-            among: state.slotReadersFirst(active)
+            among: state.slotReadersFirst(active), witnesses: active.filter { state.servers[$0]?.isWitness == true }
         ) {
             // A new server has the first format until its HELLO. If its agent is too old, that agent ends, so it must get no vote.
             raft.isCaughtUp($0) && $1 < settings.unreachableAfter && state.servers[$0]?.formatVersion ?? 0 >= state.formatVersion

@@ -7,6 +7,7 @@ struct VoterChoice {
     private let master: ServerID
     private let settings: PoolSettings
     private let active: [ServerID]
+    private let witnesses: [ServerID]
     /// The servers that send messages and have nearly the whole log.
     private let followers: [ServerID]
     /// The servers that have been silent for so long that others must get their votes.
@@ -14,12 +15,13 @@ struct VoterChoice {
 
     /// - Parameter isFollowing: gets a server and its silence.
     init(
-        master: ServerID, _ settings: PoolSettings, silence: (ServerID) -> Duration, among active: [ServerID],
+        master: ServerID, _ settings: PoolSettings, silence: (ServerID) -> Duration, among active: [ServerID], witnesses: [ServerID],
         isFollowing: (ServerID, Duration) -> Bool
     ) {
         self.master = master
         self.settings = settings
         self.active = active
+        self.witnesses = witnesses
         followers = active.filter { isFollowing($0, silence($0)) }
         lost = active.filter { $0 != master && silence($0) >= settings.voterReplacement }
     }
@@ -46,7 +48,17 @@ struct VoterChoice {
         if voters.count > 2, voters.count % 2 == 0, voters.count < count, let last = voters.last, !present.voters.contains(last) {
             voters.removeLast()
         }
-        return (voters.count > count ? staying(of: voters, count) : voters).sorted()
+        return seatingWitness(among: voters.count > count ? staying(of: voters, count) : voters).sorted()
+    }
+
+    /// A witness exists only to vote, so it takes the vote of a server. The servers keep the majority, because they have the machines.
+    private func seatingWitness(among voters: [ServerID]) -> [ServerID] {
+        guard let witness = witnesses.first(where: { isFollowing($0) && !voters.contains($0) }),
+            (voters.count(where: witnesses.contains) + 1) * 2 < voters.count
+        else { return voters }
+        let servers: [ServerID] = active.filter { voters.contains($0) && $0 != master && !witnesses.contains($0) }
+        guard let leaving = servers.last(where: { !isFollowing($0) }) ?? servers.last else { return voters }
+        return voters.filter { $0 != leaving } + [witness]
     }
 
     /// Chooses the voters that stay if there are too many. If these would lack a working majority, all present voters stay.

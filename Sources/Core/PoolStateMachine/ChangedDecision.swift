@@ -22,10 +22,16 @@ struct ChangedDecision: Sendable {
     /// A disk in LVM keeps its exact length. An agent of format 1 would show whole extents, and would enlarge a disk without its length.
     static let lengthIsExactInLVM: ChangedDecision = ChangedDecision(format: 2)
 
+    /// A machine with `--protect on` restarts unprotected if no server can protect it. Format 1 leaves it off.
+    static let restartNeedsNoProtection: ChangedDecision = ChangedDecision(format: 2)
+
+    /// An automatic start avoids a server that reports a fault of the machine's repositories.
+    static let startAvoidsFaultyStorage: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
-        .lengthIsExactInLVM,
+        .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage,
     ]
 
     /// The first format with the new decision.

@@ -154,3 +154,27 @@ function settle() {
   }
 }
 now.subscribe(settle);
+
+/** A guest that hangs holds up the next start order only this long. */
+const PATIENCE_MILLISECONDS = 120_000;
+
+/**
+ * Waits until the requests for these machines have their results.
+ * @param {API.Machine[]} machines
+ * @returns {Promise<void>}
+ */
+export function resultsOf(machines) {
+  return new Promise((resolve) => {
+    const end = () => {
+      listeners.delete(look);
+      clearTimeout(timer);
+      resolve();
+    };
+    const look = () => {
+      if (machines.every((machine) => !requestOf(machine) || requestOf(machine)?.problem)) end();
+    };
+    const timer = setTimeout(end, PATIENCE_MILLISECONDS);
+    listeners.add(look);
+    look();
+  });
+}

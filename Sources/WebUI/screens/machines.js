@@ -1,6 +1,6 @@
 // The live list of machines: filter, select many, then act.
 import { html, useMemo, useState } from "../base/preact.js";
-import { act, allows, countAllowed, useRequests } from "../base/actions.js";
+import { act, allows, countAllowed, resultsOf, useRequests } from "../base/actions.js";
 import { addressFinder } from "../base/addresses.js";
 import { getAll, presentReason, withReason } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
@@ -63,12 +63,35 @@ function select(machines, { text, server, status, tagged }) {
   );
 }
 
+const direction = (/** @type {MachineAction} */ action) => (action === "start" ? 1 : action === "stop" ? -1 : 0);
+
 /**
- * Runs an action on many machines. Each gets its own result, and eight requests are under way at once.
+ * Runs an action on many machines. A start follows their start order and its delays, and a stop the reverse order.
  * @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} [body]
  */
 async function actOnAll(machines, action, body) {
-  const [waiting, reason] = [[...machines], presentReason()];
+  const [reason, sign] = [presentReason(), direction(action)];
+  const orders = [...new Set(machines.map((machine) => sign * machine.startOrder))].sort((one, other) => one - other);
+  /** @type {API.Machine[]} */
+  const failed = [];
+  for (const order of orders) {
+    const wave = machines.filter((machine) => sign * machine.startOrder === order);
+    failed.push(...(await actOnEach(wave, action, body, reason)));
+    if (order === orders.at(-1)) break;
+    await resultsOf(wave);
+    const delay = sign > 0 ? wave.reduce((longest, machine) => Math.max(longest, machine.startDelaySeconds), 0) : 0;
+    await new Promise((resolve) => setTimeout(resolve, delay * 1000));
+  }
+  return failed;
+}
+
+/**
+ * Each machine gets its own result, and eight requests are under way at once.
+ * @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody | undefined} body
+ * @param {ReturnType<typeof presentReason>} reason
+ */
+async function actOnEach(machines, action, body, reason) {
+  const waiting = [...machines];
   /** @type {API.Machine[]} */
   const failed = [];
   const send = (/** @type {API.Machine} */ machine) => withReason(reason, () => act(machine, action, body));
@@ -86,7 +109,9 @@ function BulkBar({ chosen, onEnd }) {
   const [result, setResult] = useState(/** @type {string | null} */ (null));
   /** @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} [body] */
   const run = async (machines, action, body) => {
-    setResult(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}`);
+    const isOrdered = direction(action) && machines.some((machine) => machine.startOrder !== machines[0].startOrder);
+    const advice = isOrdered ? ", by their start order. Keep this tab open." : "";
+    setResult(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}${advice}`);
     const failed = await actOnAll(machines, action, body);
     const refused = failed.length ? `, ${digits(failed.length)} refused. These stay selected.` : ".";
     setResult(`${ACTIONS[action].word}: ${count(machines.length - failed.length, "machine")} accepted${refused}`);

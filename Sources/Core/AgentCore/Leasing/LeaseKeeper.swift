@@ -29,6 +29,7 @@ struct LeaseKeeper: Sendable {
 
     var holder: HolderContact
     var grants = LeaseGrants()
+    var successors: SuccessorWatch = SuccessorWatch()
     private var asker: LeaseAsker
     private var slots: SlotWatch
     private var faults = CommonFaults()

@@ -30,6 +30,7 @@ extension Message {
     package static let ownClockDiffers = Message(code: "own-clock-differs")
     package static let peerClockAhead = Message(code: "peer-clock-ahead")
     package static let peerNotice = Message(code: "peer-notice")
+    package static let poolHasSuccessor = Message(code: "pool-has-successor")
     package static let poolClockAhead = Message(code: "pool-clock-ahead")
     package static let poolDataLost = Message(code: "pool-data-lost")
     package static let reportTooLarge = Message(code: "report-too-large")

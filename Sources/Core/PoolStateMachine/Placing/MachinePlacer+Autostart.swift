@@ -144,6 +144,7 @@ extension MachinePlacer {
         let prompt = able.filter { !state.machines.automaticStarts(on: $0.server).hasOverdue }
         let hasFailedLong = machine.awaitedStart.map { !$0.failures.isEmpty && $0.doublings >= Self.doublingsOfLongFault } ?? false
         if !prompt.isEmpty, !hasFailedLong { able = prompt }
+        if !hasFailedLong { able = avoidingFaultyStorage(of: machine, among: able) }
         var failed = machine.awaitedStart?.failures.map(\.server) ?? []
         // A fenced server can be back at once, and may have the same fault again.
         if machine.awaitedStart?.isFailover == true, failed.isEmpty, let fenced = machine.lastServer { failed = [fenced] }
@@ -160,6 +161,18 @@ extension MachinePlacer {
         guard let free = candidates.first(where: isFree) else { return (found, .busy) }
         let others = found.verdicts.filter { $0.server != free.server }
         return (PlacementDecision(chosen: free.server, verdicts: [free] + others), .ready(on: free.server))
+    }
+
+    /// A start on a repository that hangs would hang too. The check may be old, so such a server is still better than none.
+    private func avoidingFaultyStorage(of machine: VirtualMachine, among able: [PlacementVerdict]) -> [PlacementVerdict] {
+        guard state.context.decides(by: .startAvoidsFaultyStorage) else { return able }
+        let sound: [PlacementVerdict] = able.filter { verdict in
+            guard let faulty = state.servers[verdict.server]?.facts?.failedChecks.repositories, !faulty.isEmpty else { return true }
+            return !state.repositories.values.map(\.place).contains { place in
+                faulty.contains(place.identity) && machine.requirements.diskPaths.contains(where: place.encloses)
+            }
+        }
+        return sound.isEmpty ? able : sound
     }
 
     /// A guest with a device cannot migrate. So a rolling reboot would stop it again on each server whose turn is still to come.

@@ -35,7 +35,14 @@ struct MachinePlacer {
     func decidePlacement(
         for machine: VirtualMachine, without: [ServerID] = [], memory: Mebibytes? = nil, virtualCPUs: Int? = nil
     ) -> PlacementDecision {
-        decide(machine, without: without, memory: memory, virtualCPUs: virtualCPUs, moving: nil)
+        let strict: PlacementDecision = decide(machine, without: without, memory: memory, virtualCPUs: virtualCPUs, moving: nil)
+        guard strict.chosen == nil, machine.protection == .on, machine.waitsForStart, machine.lastServer != nil,
+            state.context.decides(by: .restartNeedsNoProtection)
+        else { return strict }
+        // Its former run has provably ended. It gets its protection back when its server can give it.
+        var unprotected: VirtualMachine = machine
+        unprotected.protection = .auto
+        return decide(unprotected, without: without, memory: memory, virtualCPUs: virtualCPUs, moving: nil)
     }
 
     func decide(

@@ -75,6 +75,11 @@ enum AgentWords {
         Virtual machine {vm} runs outside the pool's control, as domain {domain} ({name}) on server {server}. The pool will not start the \
         machine while that domain exists. To stop that domain, run `xl shutdown {domain}` on {server}.
         """,
+        .poolHasSuccessor: """
+        The shared storage shows that an operator has run `ovm pool recover`, and that the pool goes on with server {other}. Switch \
+        {server} off, so that no virtual machine runs twice. On {other}, declare {server} dead and delete it. Then boot {server}, rename \
+        its data directory, and run `ovm pool join`. If the recovered pool was given up instead, switch its servers off and delete {path}.
+        """,
         .logBehindSlot: """
         This data directory is older than what this server ({server}) has acknowledged. Its log ends at entry {index}, but its lease on \
         the shared storage names entry {reached}. Run `ovm server delete {server}` on another server. Then, on {server}, rename the data \

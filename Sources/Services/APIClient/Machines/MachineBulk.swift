@@ -13,25 +13,57 @@ package enum MachineBulk {
         case failed(String, cause: String, status: Int32)
     }
 
-    /// Runs the operation for each name, and reports each result.
+    private enum Event: Sendable {
+        case ended(End, wave: Int)
+        case overdue(wave: Int)
+    }
+
+    /// Runs the operation for each name of one wave after the other, and reports each result.
     ///
     /// - Parameter tell: called once for each name, in the order in which the operations end.
     /// - Returns: the virtual machines whose operation succeeded, by name.
     package static func run(
-        _ names: [String], tell: (End) -> Void, _ operation: @escaping @Sendable (String) async throws(ClientError) -> MachineDocument
+        _ waves: [MachineWave], tell: (End) -> Void, _ operation: @escaping @Sendable (String) async throws(ClientError) -> MachineDocument
     ) async -> [MachineDocument] {
         var machines: [MachineDocument] = []
-        await withTaskGroup(of: End.self) { group in
-            var waiting = names[...]
-            for name in waiting.prefix(width) { group.addTask { await one(name, operation) } }
-            waiting = waiting.dropFirst(width)
-            while let end = await group.next() {
-                if case .done(let machine) = end { machines.append(machine) }
-                tell(end)
-                if let name = waiting.popFirst() { group.addTask { await one(name, operation) } }
+        await withTaskGroup(of: Event.self) { group in
+            var untold: Int = 0
+            for (number, wave) in waves.enumerated() {
+                let isLast: Bool = number == waves.count - 1
+                var waiting: ArraySlice<String> = wave.names[...]
+                var running: Int = 0
+                var isOverdue: Bool = false
+                untold += wave.names.count
+                if !isLast {
+                    group.addTask {
+                        await pause(for: wave.patience)
+                        return .overdue(wave: number)
+                    }
+                }
+                while true {
+                    while running < width || isOverdue, let name = waiting.popFirst() {
+                        running += 1
+                        group.addTask { .ended(await one(name, operation), wave: number) }
+                    }
+                    guard isLast ? untold > 0 : running > 0 && !isOverdue, let event = await group.next() else { break }
+                    switch event {
+                    case .overdue(let late): isOverdue = late == number
+                    case .ended(let end, let origin):
+                        if case .done(let machine) = end { machines.append(machine) }
+                        tell(end)
+                        untold -= 1
+                        if origin == number { running -= 1 }
+                    }
+                }
+                if !isLast { await pause(for: wave.delay) }
             }
+            group.cancelAll()
         }
         return machines.sorted { $0.name < $1.name }
+    }
+
+    private static func pause(for time: Duration) async {
+        do { try await Task.sleep(for: time) } catch { return }
     }
 
     /// Runs an operation for one of many virtual machines. One that already has the wanted status needs no operation, so the refusal of the

@@ -90,11 +90,13 @@ extension MachineBulk {
     /// Runs the operation for each name. Prints failures to standard error as they occur, and the other virtual machines at the end.
     ///
     /// - Parameters:
+    ///   - waves: the names in their order. Nil runs them all as one wave.
     ///   - isAwaited: whether the operation waits for a task.
     ///   - line: makes the line of a virtual machine, with a line feed; nil for a table.
     /// - Throws: `ExitCode` if one of them failed: 4 if an outcome is unknown, 3 if no master was reachable for any of them, otherwise 1.
     static func show(
-        _ names: [String], _ console: Console, isAwaited: Bool = false, line: ((MachineDocument) -> String)? = nil,
+        _ names: [String], in waves: [MachineWave]? = nil, _ console: Console, isAwaited: Bool = false,
+        line: ((MachineDocument) -> String)? = nil,
         _ operation: @escaping @Sendable (String) async throws(ClientError) -> MachineDocument
     ) async throws {
         let reporting: @Sendable (String) async throws(ClientError) -> MachineDocument = { name throws(ClientError) in
@@ -107,7 +109,7 @@ extension MachineBulk {
         var statuses: [Int32] = []
         let machines = try await Interruption.explained(by: isAwaited ? TaskText.farewellToMany : nil) {
             await run(
-                names,
+                waves ?? [MachineWave(names)],
                 tell: { end in
                     ended += 1
                     if case .failed(let name, let cause, let status) = end {

@@ -35,6 +35,8 @@ struct VirtualMachineStopCommand: AsyncParsableCommand {
               ovm vm stop web01 --force
               ovm vm stop --all --force --yes
 
+            Several virtual machines stop in the reverse of their start order. Each order waits up to 2 minutes for the one before.
+
             To use --force for several virtual machines, confirm on the terminal or add --yes.
             """)
 
@@ -169,7 +171,8 @@ struct MachineOperationRun {
         let goal = goal
         guard let name = selection.selector.single() else {
             let names = try await selection.confirmed(client, confirmation)
-            return try await MachineBulk.show(names, console, isAwaited: isAwaited) { name throws(ClientError) in
+            let waves: [MachineWave]? = goal == .poweredOff ? try await client.waves(of: names, .down, waits: isAwaited) : nil
+            return try await MachineBulk.show(names, in: waves, console, isAwaited: isAwaited) { name throws(ClientError) in
                 try await MachineBulk.run(name, towards: goal, client) { name throws(ClientError) in
                     try await client.machine(name, after: try await begin(client, name), isAwaited: isAwaited)
                 }

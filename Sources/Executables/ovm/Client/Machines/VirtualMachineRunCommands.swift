@@ -17,6 +17,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
             Two running virtual machines can share a disk only if both attach it read-only, or if both use the access mode `w!`. The mode \
             `w!` allows shared writes, for cluster file systems.
 
+            Several virtual machines start by their start order and delay.
+
               ovm vm start web01
               ovm vm start web01 --no-wait
               ovm vm start 'web*' --tag team=night
@@ -32,7 +34,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             if let name = selection.selector.single() { return try await start(name, client, console) }
             let names = try await selection.confirmed(client, BulkConfirmation(verb: "start"))
-            try await MachineBulk.show(names, console, isAwaited: isAwaited) { name throws(ClientError) in
+            let waves: [MachineWave] = try await client.waves(of: names, .up, waits: isAwaited)
+            try await MachineBulk.show(names, in: waves, console, isAwaited: isAwaited) { name throws(ClientError) in
                 try await MachineBulk.run(name, towards: .running, client) { name throws(ClientError) in
                     try await client.machine(name, after: try await client.startMachine(name), isAwaited: isAwaited)
                 }
