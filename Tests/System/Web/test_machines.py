@@ -1,4 +1,5 @@
 """What people do with machines, against a real pool."""
+import json
 import re
 
 from playwright.sync_api import expect
@@ -136,6 +137,28 @@ def test_many_machines_at_once_and_the_refused_one_stays_selected(tab, pool):
     pool.run("vm", "stop", "bulk*", "--force", "--yes")
     pool.run("vm", "delete", "bulk*", "--yes")
     screen.check(isProvoked=True)
+
+
+def test_many_machines_start_by_their_order_and_stop_in_the_reverse_one(tab, pool):
+    def order_of(kind):
+        tasks = json.loads(pool.run("task", "ls", "-o", "json"))["tasks"]
+        return [task["target"] for task in sorted(tasks, key=lambda task: task["id"]) if task["kind"] == kind and "wave" in task["target"]]
+
+    for name, order in ("wave1", "7"), ("wave2", "2"), ("wave3", "4"):
+        pool.run("vm", "create", "--file", "-", text=f'name = "{name}"\nmemory = 64\n')
+        pool.run("vm", "set", name, "--start-order", order)
+    screen = tab()
+    page = screen.open("vms?q=wave")
+    page.get_by_label("Select all").check()
+    page.get_by_role("region", name="Selected machines").get_by_role("button", name="Start").click()
+    expect(page.locator("[role=row]", has_text="wave1").get_by_text("Running")).to_be_visible()
+    pool.run("vm", "stop", "wave*", "--force", "--yes")
+    pool.run("vm", "start", "wave*")
+    pool.run("vm", "stop", "wave*", "--force", "--yes")
+    assert order_of("start") == ["wave2", "wave3", "wave1"] * 2
+    assert order_of("stop") == ["wave1", "wave3", "wave2"] * 2
+    pool.run("vm", "delete", "wave*", "--yes")
+    screen.check()
 
 
 def test_the_url_holds_the_filters(tab):
