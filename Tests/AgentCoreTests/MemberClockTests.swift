@@ -70,7 +70,7 @@ struct MemberClockTests {
             #expect(ofTwo.time.wall.milliseconds == 10 * day && !ofTwo.isProven && ofTwo.isOwnClockWrong)
             #expect(!agreed(own: 10, others: [10, own], voters: 3).isOwnClockWrong)
             let alone = agreed(own: own, others: [], voters: 3)
-            #expect(!alone.isProven && !alone.isOwnClockWrong)
+            #expect(!alone.isProven && !alone.isOwnClockWrong && alone.time.wall.milliseconds == max(own, 9) * day)
             #expect(ofThree.doubt == .zero && ofTwo.time.wall + ofTwo.doubt == PoolTime(milliseconds: max(own, 10) * day))
         }
         let behindLog = agreed(own: 8, others: [], voters: 1)

@@ -50,7 +50,7 @@ struct MemberClocks: Sendable {
         if now.wall < time, confirmed?.wall(at: now.monotonic).isNear(now.wall, tolerance) == true { time = now.wall }
         let clocks: [PoolTime] = knownClocks(at: now, on: server, voters)
         func hasMajority(_ time: PoolTime) -> Bool { clocks.count { $0.isNear(time, tolerance) } > voters.count / 2 }
-        if !hasMajority(time), time + tolerance < floor { time = clocks.last { floor <= $0 + tolerance } ?? time }
+        if !hasMajority(time), time + tolerance < floor { time = clocks.last { floor <= $0 + tolerance } ?? floor }
         // The log is the only other witness of a single voter.
         let isProven: Bool = hasMajority(time) && (voters.count > 1 || floor <= time + tolerance)
         let latest: PoolTime = isProven ? time : max(time, floor, clocks.first ?? time)
@@ -128,8 +128,10 @@ extension Agent {
     /// Agrees on the time again once a second, and after a jump of this server's clock.
     private mutating func followClocks() {
         guard let known = clocks.agreed, now.monotonic - known.time.monotonic < .seconds(1) else { return agreeOnTime() }
-        // An agent that starts learns the pool's time only with its log.
-        let isBehindLog: Bool = known.isProven && raft.configuration.voters.count == 1 && now.wall + known.tolerance < state.poolTime
+        // An agent that starts learns the pool's time only with its log. That can take a single voter's proof away, and it corrects a
+        // time that no majority has proved.
+        let mayChange: Bool = raft.configuration.voters.count == 1 ? known.isProven : !known.isProven
+        let isBehindLog: Bool = mayChange && known.wall(at: now) + known.tolerance < state.poolTime
         if isBehindLog || !known.isOwnClockWrong && known.wall(at: now) != now.wall { agreeOnTime() }
     }
 
