@@ -93,7 +93,7 @@ final class SimulatedBackups {
         case (.forget(let backups), 2):
             deleted.formUnion(backups)
             stored.removeAll { backups.contains($0.id) }
-        case (.check, 2): break
+        case (.check, 2), (.verify, 2): break
         default: return nil
         }
         findings.backup = found
