@@ -178,3 +178,16 @@ def slow_clock_of_two(turn):
         pool.ovm("disk create other --size 1M")
         turn.check(TIME, "before" in pool.ovm("snapshot ls erp"), "A snapshot for a day is gone after a minute.")
         turn.check(BIN, pool.get("repositories/main/bin")["volumes"], "A clock that is behind has shortened the day in the bin.")
+
+
+@step
+def many_detached_disks(turn):
+    """Each small disk keeps a backup of the whole machine."""
+    with small_pool(turn) as pool:
+        for number in range(12):
+            pool.ovm(f"disk create pin{number} --size 1M")
+            pool.ovm(f"vm disk attach erp pin{number}")
+            kept = run_plan(pool)
+            pool.ovm(f"vm disk detach erp pin{number}")
+        turn.check(KEPT, len(kept) == 12, "A detached disk has lost its last backup.")
+        turn.check(ALERT, has_alert(pool, "backups-held-for-disks"), "A machine fills the target without an alert.")
