@@ -3,7 +3,7 @@
 
 The seed decides the order of the faults, their servers and their lengths. It cannot replay the timing of the processes.
 """
-import argparse, contextlib, json, random, sys, time
+import argparse, contextlib, importlib, json, pathlib, random, sys, time
 
 import judge
 from faults import CASES, FAULTS, Turn
@@ -11,6 +11,10 @@ from servers import PROFILES, Failure, Observer, Site, Writer, enter_namespaces,
 
 FULL_SECONDS = 1800
 PAIRS_IN_ROUND = 12
+
+# The decorators in these files add their faults to FAULTS, and their conditions to CONDITIONS.
+for subject in sorted(pathlib.Path(__file__).parent.glob("faults_*.py")):
+    importlib.import_module(subject.stem)
 
 
 def rounds(chance):
