@@ -21,6 +21,7 @@ final class AlertScene: PoolGateway, ClockPort {
         let headers: [String]?
         let to: [String]?
         let alerts: [String]?
+        let titles: [String]?
         let isEncrypted: Bool?
         let isLoggedIn: Bool?
     }

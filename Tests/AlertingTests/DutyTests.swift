@@ -26,9 +26,37 @@ struct DutyTests {
         #expect(early.isEmpty)
         #expect(opened.map(\.channel) == ["mail", "webhook"] && ended.map(\.channel) == ["mail", "webhook"])
         #expect(opened.first?.subject.hasPrefix("[ovm clinic] WARNING: ") == true && ended.first?.subject.contains("RESOLVED") == true)
-        #expect(opened.allSatisfy { $0.text.contains("ovm server declare-dead beta") })
+        #expect(opened.allSatisfy { $0.text.contains("Check the power") && !$0.text.contains("declare-dead") }, "beta has no machines")
         #expect(opened.last?.alerts == ["open alert-server-unreachable"] && ended.last?.alerts == ["resolved alert-server-unreachable"])
         #expect(scene.table.all.map(\.unsent) == [[]])
+    }
+
+    @Test("the subject and the text begin with the machines that are down, and a long reason does not push the advice out")
+    func beginsWithWorstAlert() async throws {
+        let scene: AlertScene = try AlertScene()
+        scene.useBothChannels()
+        let reason: Message = .foreign(String(repeating: "Xen refuses. ", count: 75))
+        let fates: [Message] = [
+            .alertMachineFates(moved: Message.alertNames(names: ["web"])),
+            .alertMachineFates(
+                stuck: Message.alertNames(names: ["db", "lab", "pacs"], rest: 2), reasons: [reason],
+                stranded: Message.alertNames(names: ["old"]),
+                server: "s1"),
+        ]
+        let causes: [AlertCause] = fates.enumerated().map { number, effects in
+            AlertCause("server/\(number)", .critical, .alertServerFenced(server: "s\(number)", cause: "lease-ended", effects: effects))
+        }
+        scene.apply(.alerts(.report(present: causes, gone: [])), by: .server(AlertScene.alpha))
+
+        for channel in AlertChannel.allCases { await scene.duty().deliver(by: channel) }
+        let received: [AlertScene.Received] = try scene.received()
+
+        let title: String = "db, lab and 3 more cannot restart. Server s1 was fenced"
+        #expect(received.first?.subject == "[ovm clinic] CRITICAL: \(title) (and 1 more)")
+        #expect(received.map { $0.text.trimmingPrefix("[ovm clinic] ").hasPrefix("CRITICAL: \(title) (Alert 2,") } == [true, true])
+        #expect(received.allSatisfy { $0.text.contains("`ovm server declare-dead s1`") })
+        #expect(received.last?.titles == ["Server s0 was fenced", title])
+        #expect(scene.table.all.allSatisfy { $0.unsent.isEmpty })
     }
 
     @Test("a new master continues the hold time of a loss, unless the pool had no master for long", arguments: [3, 15])

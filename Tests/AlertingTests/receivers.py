@@ -60,7 +60,8 @@ class Webhook(http.server.BaseHTTPRequestHandler):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         status = 500 if os.path.exists(f"{folder}/broken") else 302 if "moved" in self.path else 200
         if status == 200:
-            record(channel="webhook", subject=self.path, text=body["text"], alerts=[f"{a['status']} {a['code']}" for a in body["alerts"]])
+            record(channel="webhook", subject=self.path, text=body["text"], alerts=[f"{a['status']} {a['code']}" for a in body["alerts"]],
+                   titles=[alert["title"] for alert in body["alerts"]])
         self.send_response(status)
         self.send_header("Location", "/elsewhere")
         self.send_header("Content-Length", "0")

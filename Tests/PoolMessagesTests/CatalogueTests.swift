@@ -72,6 +72,34 @@ struct CatalogueTests {
         }
     }
 
+    @Test("each alert has a title of one line, which uses only arguments of its message")
+    func hasTitles() throws {
+        let declared: String = try Self.sources(in: "Sources/Core/PoolModel/Messages").map(\.text).joined()
+        let commented: [String] = declared.matches(of: #//// Alert (?:after|at once)[^=]*= Message\(\s*code: "([a-z0-9-]+)"/#).map {
+            String($0.1)
+        }
+        let declarations: [String: String] = try Self.declarations()
+        // A new alert may lack its comment too.
+        let finders: String = try Self.sources(in: "Sources/Core").map(\.text).filter {
+            $0.contains("AlertFinding(") || $0.contains(".finding(")
+        }.joined()
+        let found: [String] = finders.matches(of: /\.(alert\w+)/).compactMap { declarations[String($0.1)] }
+        let alerts: Set<String> = Set(commented + found + [Message.alertOfOwnMachines.code, Message.backupRunEnded.code])
+        try #require(commented.count > 50 && found.count > 40)
+
+        for code in alerts.subtracting([Message.alertNames.code]) {
+            #expect(Catalogue.titles[code] != nil, "Give \(code) a line in AlertTitles.swift.")
+        }
+        for (code, title) in Catalogue.titles {
+            let names: Set<String> = Self.argumentNames(in: title)
+            let line: String = Message(code: code, arguments: names.map { Message.Argument($0, .text("name")) }).title
+            let known: Set<String> = Self.argumentNames(in: Catalogue.texts[code] ?? "")
+            #expect(names.isSubset(of: known), "\(code)")
+            #expect(
+                (10...90).contains(line.count) && !line.hasSuffix(".") && !title.contains("=>") && !title.contains("["), "\(code): \(line)")
+        }
+    }
+
     @Test("each template accepts each kind of value, because another agent may have made the message")
     func acceptsAllValues() {
         let values: [MessageValue] = [
@@ -118,6 +146,7 @@ struct CatalogueTests {
             let arguments = Self.argumentNames(in: template).map { Message.Argument($0, .text("<\($0)>")) }
             let wording = Message(code: code, arguments: arguments).wording
             lines.append("\(code): \(wording.whole)")
+            if Catalogue.titles[code] != nil { lines.append("    title: \(Message(code: code, arguments: arguments).title)") }
             guard let remedy = wording.remedy, remedy.text != remedy.commandLine || remedy.action != nil else { continue }
             lines.append("    [\([remedy.action, remedy.target].compactMap(\.self).joined(separator: " "))] \(remedy.text)")
         }

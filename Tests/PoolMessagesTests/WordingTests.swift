@@ -20,6 +20,30 @@ struct WordingTests {
         #expect(message.wording.remedy?.action == "server-declare-dead" && message.wording.remedy?.target == "beta")
     }
 
+    @Test("facts can follow a message that has advice, and the advice stays at the end")
+    func defersAdvice() {
+        let locked: Message = .machineLocked(vm: "db", operation: "stop")
+        let fates: Message = .alertMachineFates(reasons: [locked], moved: Message.alertNames(names: ["web"]))
+        let wording: Wording = Message.alertServerUnreachable(server: "beta", effects: fates).wording
+
+        #expect(
+            wording.detail.hasPrefix("Server beta is unreachable. \(locked.wording.detail) These") && wording.detail.hasSuffix(": web."))
+        #expect(wording.remedy?.text.hasSuffix("server beta. Unlock it first.") == true && wording.remedy?.action == "vm-unlock")
+    }
+
+    @Test("a title is one short line, whatever its message contains")
+    func boundsTitles() {
+        let long: [String] = (1...8).map { String(repeating: "\($0)", count: 63) }
+        let fates: Message = .alertMachineFates(stuck: Message.alertNames(names: long, rest: 92))
+        let foreign: String = Message.foreign("a\r\nBcc: b\u{2028}" + String(repeating: "c", count: 500)).title
+
+        #expect(
+            Message.alertServerFenced(server: "beta", effects: fates).title
+                == "\(long[0]) and 99 more cannot restart. Server beta was fenced")
+        #expect(foreign.hasPrefix("a  Bcc: b c") && foreign.count == 123)
+        #expect(Message(code: "guest-melted")(server: "xen1").title == "guest-melted (server: xen1)")
+    }
+
     @Test("a code of a newer agent is shown with its arguments")
     func showsUnknownCode() {
         let unknown = Message(code: "guest-melted")(server: "xen1", degrees: 90)

@@ -2,8 +2,8 @@ import PoolModel
 import PoolStateMachine
 import Testing
 
-/// Three servers with leases, and a master that watches for alerts.
-private struct WatchedPool {
+/// Servers with leases, and a master that watches for alerts.
+struct WatchedPool {
     var storage: StorageScene
     var watch = AlertWatch()
     var takesAdvice = false
@@ -19,8 +19,8 @@ private struct WatchedPool {
     /// Each revision is a message to people.
     var messages: UInt64 { scene.state.alerts.revision }
 
-    init() throws {
-        let pool = try PoolScene(servers: 3)
+    init(servers count: Int = 3, format: Int = PoolCommand.newestFormat) throws {
+        let pool = try PoolScene(servers: count, format: format)
         let servers = pool.state.activeServers.map(\.id)
         storage = try StorageScene(in: pool)
         for _ in 0..<2 {
@@ -155,7 +155,7 @@ struct AlertTests {
         pool.scene.observe(id, .running)
         pool.pass(1)
 
-        #expect(pool.open.first?.includes(.alertServerEffects(moved: Message.alertNames(names: ["web"], rest: 0))) == true)
+        #expect(pool.open.first?.includes(.alertMachineFates(moved: Message.alertNames(names: ["web"], rest: 0))) == true)
         #expect(pool.messages == 1)
     }
 
@@ -374,7 +374,7 @@ struct AlertTests {
         pool.pass(30, step: 5)
 
         #expect(pool.codes == [Message.alertServerFenced.code])
-        #expect(pool.open.last?.includes(.alertServerEffects(stuck: Message.alertNames(names: ["db", "web"], rest: 0))) == true)
+        #expect(pool.open.last?.includes(.alertMachineFates(stuck: Message.alertNames(names: ["db", "web"], rest: 0))) == true)
         #expect(pool.open.last?.includes(.noServerNow) == true)
     }
 

@@ -4,7 +4,7 @@ package import PoolModel
 extension PlacementDecision {
     private typealias Refused = (server: ServerName, refusal: PlacementRefusal)
 
-    /// Returns the advice. It never begins with the word `Server`, by which the API finds the reasons in a refusal.
+    /// Returns the advice.
     ///
     /// - Parameters:
     ///   - machine: the machine for which no server was chosen.
@@ -66,7 +66,7 @@ extension PlacementRefusal {
     }
 
     /// The size of the obstacle. The advice is about the server with the lowest rank.
-    fileprivate var rank: Int {
+    var rank: Int {
         switch self {
         case .inMaintenance: 0
         case .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk, .device(_, .taken): 1
@@ -80,7 +80,7 @@ extension PlacementRefusal {
     }
 
     /// The missing MiB or virtual CPUs. Of servers with the same rank, the advice is about the one that lacks least.
-    fileprivate var shortage: Int {
+    var shortage: Int {
         switch self {
         case .notEnoughMemory(let needed, let free): needed.count - free.count
         case .notEnoughProcessors(let needed, let free): needed - free

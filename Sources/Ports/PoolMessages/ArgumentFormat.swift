@@ -6,6 +6,10 @@ enum ArgumentFormat: Sendable {
     case vocabulary([String: String])
     case function(@Sendable (String) -> String)
     case list(between: String, beforeLast: String)
+    /// Only the facts of a message, as further sentences. So more facts can follow a message that has advice.
+    case facts
+    /// Only the advice of a message, as further sentences. Of a list, it shows the first advice.
+    case advice
 
     init?(_ name: String) {
         guard let format = Self.named[name] else { return nil }
@@ -16,7 +20,7 @@ enum ArgumentFormat: Sendable {
         switch self {
         case .vocabulary(let words): words[text] ?? text
         case .function(let function): function(text)
-        case .list: text
+        case .list, .facts, .advice: text
         }
     }
 
@@ -27,6 +31,8 @@ enum ArgumentFormat: Sendable {
         "sentences": .list(between: " ", beforeLast: " "),
         "clauses": .list(between: ". ", beforeLast: ". "),
         "semicolons": .list(between: "; ", beforeLast: "; "),
+        "facts": .facts,
+        "advice": .advice,
         "capital": .function { $0.prefix(1).uppercased() + $0.dropFirst() },
         "quoted": .function { "\"\($0)\"" },
         "code": .function { "`\($0)`" },

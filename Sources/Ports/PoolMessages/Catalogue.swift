@@ -14,7 +14,11 @@ package enum Catalogue {
             ServerWords.all, SnapshotWords.all, SourceWords.all, StorageWords.all, UpdateWords.all, WarningWords.all,
         ].joined().map { ($0.key.code, $0.value) })
 
+    /// The text of the title of each alert, by the code of its message.
+    package static let titles: [String: String] = Dictionary(uniqueKeysWithValues: AlertTitles.all.map { ($0.key.code, $0.value) })
+
     static let templates = texts.mapValues(Template.init)
+    static let titleTemplates: [String: Template] = titles.mapValues(Template.init)
 }
 
 /// A message in words.
@@ -52,4 +56,7 @@ extension Message {
 
     /// The whole message for a terminal or a journal.
     package var words: String { wording.whole }
+
+    /// The message of an alert in one line of at most 123 Unicode scalars, without control characters.
+    package var title: String { Title.line(of: self) }
 }

@@ -68,13 +68,47 @@ struct Writer {
         }
     }
 
-    private static func text(of parts: [Template.Part], _ message: Message) -> String? {
+    static func text(of parts: [Template.Part], _ message: Message) -> String? {
         var writer = Writer()
         writer.write(parts, message)
         return writer.wording.detail.isEmpty ? nil : writer.wording.detail
     }
 
+    private mutating func writeFacts(of value: MessageValue) {
+        switch value {
+        case .message(let message): Self.append(Self.wording(of: message).detail, to: &wording.detail)
+        case .list(let values): for element in values { writeFacts(of: element) }
+        case .text, .number, .flag, .mebibytes, .rate: Self.append(value.description, to: &wording.detail)
+        }
+    }
+
+    private mutating func writeAdvice(of value: MessageValue) {
+        guard let advice: Remedy = Self.advice(of: value) else { return }
+        var remedy: Remedy = wording.remedy ?? Remedy()
+        Self.append(advice.text, to: &remedy.text)
+        Self.append(advice.commandLine, to: &remedy.commandLine)
+        if remedy.action == nil {
+            remedy.action = advice.action
+            remedy.target = advice.target
+        }
+        wording.remedy = remedy
+    }
+
+    private static func advice(of value: MessageValue) -> Remedy? {
+        switch value {
+        case .message(let message): wording(of: message).remedy
+        case .list(let values): values.lazy.compactMap(advice(of:)).first
+        case .text, .number, .flag, .mebibytes, .rate: nil
+        }
+    }
+
+    private static func append(_ sentences: String, to text: inout String) {
+        text += sentences.isEmpty || text.isEmpty || text.last == " " ? sentences : " \(sentences)"
+    }
+
     private mutating func write(_ value: MessageValue, _ formats: [ArgumentFormat]) {
+        if case .facts? = formats.first { return writeFacts(of: value) }
+        if case .advice? = formats.first { return writeAdvice(of: value) }
         switch value {
         case .message(let message): write(message)
         case .list(let values):

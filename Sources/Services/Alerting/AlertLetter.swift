@@ -1,13 +1,15 @@
 import APIDocuments
 import PoolMessages
 import PoolModel
+import PoolStateMachine
 import SystemBasics
 
 /// One message to people, as a mail or as the body for a webhook. It has the alerts that were waiting, so a large fault is not a flood.
 struct AlertLetter: Sendable {
-    /// With these limits both forms stay below `ChildProgram.inputLimit`, except for texts with many quotes. `fitting` handles those.
+    /// With these limits one alert stays below `ChildProgram.inputLimit` in both forms. `fitting` handles several large ones.
     private static let mostAlerts = 10
-    private static let textBytes = 1_000
+    private static let factBytes: Int = 2_000
+    private static let adviceBytes: Int = 1_000
     private static let lineLength = 76
 
     let pool: String
@@ -30,44 +32,53 @@ struct AlertLetter: Sendable {
         alert.isOpen ? alert.cause.severity.rawValue.uppercased() : alert.isNotice ? "NOTICE" : "RESOLVED"
     }
 
-    /// The words of an alert, in one line. They may contain foreign texts, such as an error of Xen.
-    private static func words(of alert: Alert) -> String {
-        let wording = alert.cause.explained.wording
-        return line(alert.isOpen || alert.isNotice ? wording.whole : wording.detail, bytes: textBytes)
+    /// The facts of an alert and its advice, each in one line. They may contain foreign texts, such as an error of Xen.
+    private static func words(of alert: Alert) -> [String] {
+        let wording: Wording = alert.cause.explained.wording
+        let advice: String? = alert.isOpen || alert.isNotice ? wording.remedy?.commandLine : nil
+        return [line(wording.detail, bytes: factBytes), line(advice ?? "", bytes: adviceBytes)].filter { !$0.isEmpty }
     }
 
-    /// The text without control characters, cut to a number of bytes.
+    /// The text without control characters, cut to a number of bytes. A quote and a backslash count twice, as in JSON.
     static func line(_ text: String, bytes limit: Int) -> String {
         var result = ""
+        var escapes: Int = 0
         for scalar in text.unicodeScalars {
-            guard result.utf8.count + 4 <= limit else { return result + "..." }
+            guard result.utf8.count + escapes + 4 <= limit else { return result + "..." }
             let isControl = [.control, .lineSeparator, .paragraphSeparator].contains(scalar.properties.generalCategory)
             result.unicodeScalars.append(isControl ? " " : scalar)
+            if scalar == "\"" || scalar == "\\" { escapes += 1 }
         }
         return result
     }
 
     private static func moment(_ time: PoolTime) -> String { CalendarTime.text(Int(time.milliseconds / 1_000), "%Y-%m-%d %H:%M:%S UTC") }
 
+    /// The open alerts by their rank, then the others. `alerts` keeps the order of the revisions, which the report of a delivery needs.
+    private var worstFirst: [Alert] { alerts.filter(\.isOpen).sorted { AlertRank($0) < AlertRank($1) } + alerts.filter { !$0.isOpen } }
+
     private var paragraphs: [String] {
-        guard !alerts.isEmpty else { return [Message.alertTest(server: server).words] }
-        return alerts.map { alert in
-            if alert.isNotice { return "NOTICE: \(Self.words(of: alert)) (\(Self.moment(alert.cause.since)))" }
-            let (number, since) = (alert.id == 0 ? "" : " \(alert.id)", Self.moment(alert.cause.since))
-            guard let end = alert.endedAt else {
-                return "\(Self.status(of: alert)): \(Self.words(of: alert)) (Alert\(number), since \(since))"
-            }
-            return "RESOLVED: This is no longer so: \(Self.words(of: alert)) (Alert\(number), from \(since) to \(Self.moment(end)))"
-        }
+        alerts.isEmpty ? [Message.alertTest(server: server).words] : worstFirst.flatMap(Self.paragraphs(of:))
     }
 
-    /// The first sentence of the most serious alert. Only printable ASCII reaches a header.
+    private static func paragraphs(of alert: Alert) -> [String] {
+        let title: String = alert.cause.message.title
+        let details: [String] = words(of: alert).filter { $0 != "\(title)." }
+        let number: String = alert.id == 0 ? "" : " \(alert.id)"
+        let since: String = moment(alert.cause.since)
+        if alert.isNotice { return ["NOTICE: \(words(of: alert).joined(separator: " ")) (\(since))"] }
+        guard let end: PoolTime = alert.endedAt else {
+            return ["\(status(of: alert)): \(title) (Alert\(number), since \(since))"] + details
+        }
+        let heading: String = "RESOLVED: This is no longer so: \(title) (Alert\(number), from \(since) to \(moment(end)))"
+        return [heading] + details.map { "The last report was: \($0)" }
+    }
+
+    /// The title of the most serious alert. Only printable ASCII reaches a header.
     private var subject: String {
-        let first = alerts.first { $0.isOpen && $0.cause.severity == .critical } ?? alerts.first(where: \.isOpen) ?? alerts.first
         var text = "[ovm \(pool)] "
-        if let first {
-            let words = Self.words(of: first)
-            text += "\(Self.status(of: first)): \(Self.line(String(words.split(separator: ". ").first ?? ""), bytes: 120))"
+        if let first: Alert = worstFirst.first {
+            text += "\(Self.status(of: first)): \(first.cause.message.title)"
             if alerts.count > 1 { text += " (and \(alerts.count - 1) more)" }
         } else {
             text += "TEST from server \(server)"
@@ -115,7 +126,8 @@ struct AlertLetter: Sendable {
             var members: [String: JSONValue] = [
                 "id": .integer(Int64(clamping: alert.id)), "status": .text(alert.isOpen ? "open" : "resolved"),
                 "severity": .text(alert.cause.severity.rawValue), "subject": .text(alert.cause.subject),
-                "code": .text(alert.cause.message.code), "message": .text(Self.words(of: alert)),
+                "code": .text(alert.cause.message.code), "title": .text(alert.cause.message.title),
+                "message": .text(Self.words(of: alert).joined(separator: " ")),
                 "since": .text(APITime(milliseconds: alert.cause.since.milliseconds).description),
             ]
             members["endedAt"] = alert.endedAt.map { .text(APITime(milliseconds: $0.milliseconds).description) }

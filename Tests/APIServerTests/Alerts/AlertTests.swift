@@ -51,6 +51,24 @@ struct AlertTests {
         #expect(try await scene.send("GET", "/v1/pool", as: "ulla").document(PoolDocument.self).openAlerts == 0)
     }
 
+    @Test("the alert whose machines stay down comes first, and its title begins with them")
+    func listsWorstFirst() async throws {
+        let scene: Scene = try await Scene()
+        let names: Message = .alertNames(names: ["db"])
+        let fates: [Message] = [.alertMachineFates(moved: names), .alertMachineFates(restarting: names), .alertMachineFates(stuck: names)]
+        let causes: [AlertCause] = fates.enumerated().map { number, effects in
+            AlertCause("server/\(number)", .critical, .alertServerUnreachable(server: "s\(number)", effects: effects))
+        }
+        await scene.gateway.apply(.alerts(.report(present: causes, gone: [])), .server(ServerID(1)))
+
+        let list: AlertListDocument = try await scene.send("GET", "/v1/alerts").document()
+
+        #expect(
+            list.alerts.map(\.title) == [
+                "db cannot restart. Server s2 is unreachable", "db will restart soon. Server s1 is unreachable", "Server s0 is unreachable",
+            ])
+    }
+
     @Test("a manager mutes an alert for everybody, and a user sees only his own part of it")
     func handles() async throws {
         let scene = try await Scene()

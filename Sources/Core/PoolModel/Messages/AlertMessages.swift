@@ -31,6 +31,7 @@ extension Message {
     package static let alertLeaseWithoutStorage = Message(code: "alert-lease-without-storage")
     package static let alertLoginIncomplete = Message(code: "alert-login-incomplete")
     package static let alertLoginInvalid = Message(code: "alert-login-invalid")
+    package static let alertMachineFates = Message(code: "alert-machine-fates")
     /// Alert after 20 s: protected machines cannot start again.
     package static let alertMachinesDown = Message(code: "alert-machines-down")
     /// Alert after 17 s: machines have the status Error.
@@ -64,6 +65,7 @@ extension Message {
     package static let alertProtectionEnded = Message(code: "alert-protection-ended")
     package static let alertProxyInvalid = Message(code: "alert-proxy-invalid")
     package static let alertReasonInvalid = Message(code: "alert-reason-invalid")
+    package static let alertReasonOfMachine = Message(code: "alert-reason-of-machine")
     /// Alert at once: a rolling restart has failed; the alert ends with the next one, with an update, or after a day.
     package static let alertRebootFailed = Message(code: "alert-reboot-failed")
     /// Alert after 10 s: 98 % of a repository are used.
@@ -74,6 +76,7 @@ extension Message {
     package static let alertRepositoryNearlyFull = Message(code: "alert-repository-nearly-full")
     /// Alert after 60 s: servers cannot write to a repository.
     package static let alertRepositoryUnwritable = Message(code: "alert-repository-unwritable")
+    package static let alertRestartOverdue = Message(code: "alert-restart-overdue")
     /// Alert after 60 s: rules are broken; for soft rules this is advice.
     package static let alertRulesBroken = Message(code: "alert-rules-broken")
     /// Alert at once: a removed server knows secrets that the pool still uses.

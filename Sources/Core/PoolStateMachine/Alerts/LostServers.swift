@@ -18,6 +18,8 @@ struct LostServers {
     private let storage: LostRepositories
     /// The master reports the end of the renewals only after a whole lease. So these servers may be dead, although they seem to renew.
     private let justLost: Set<String>
+    /// The forecasts search a server for at most so many machines, because each voter repeats that in each review.
+    private var searchesLeft: Int = 256
 
     init(_ state: PoolState, _ starts: StuckStarts, _ storage: LostRepositories, fences: [PoolEvent], at time: PoolTime) {
         self.state = state
@@ -27,7 +29,7 @@ struct LostServers {
         justLost = Set(state.events(of: .serverLost, within: lease + .seconds(5), before: time).map(\.object))
         for server in state.activeServers {
             if !server.isUp {
-                review(server)
+                review(server, at: time)
             } else if let event = fences.first(where: { $0.object == server.name.text }),
                 event.message["cause"] != .text(FenceCause.shutDown.rawValue)
             {
@@ -43,34 +45,31 @@ struct LostServers {
         }
     }
 
-    private mutating func review(_ server: Server) {
-        let bound = state.machines(on: server.id)
-        let freed = Set(((server.lease.fence?.ended ?? []) + (server.death?.ended ?? [])).map(\.machine)).subtracting(bound)
-        let stuck = MachineGroup(
-            starts.all.filter {
-                $0.machine.lastServer == server.id || freed.contains($0.machine.id) && $0.machine.awaitedStart?.isRestart == false
-            })
-        let others = freed.subtracting(stuck.numbers).compactMap(state.machines.stored)
+    private mutating func review(_ server: Server, at time: PoolTime) {
+        let mayBeOff: Bool = server.blockedReason == nil && !server.mustJoinAgain && !isAlive(server)
+        let forecast: FenceForecast? = mayBeOff ? FenceForecast(for: server, state, at: time) : nil
+        let fates: MachineFates = MachineFates(of: server, state, starts, forecast: forecast, searchesLeft: &searchesLeft)
+        let suffering: [VirtualMachineID] = fates.bound.numbers + fates.stuck.numbers
         let local = state.repositories.values.filter {
             storage.unreachable.contains($0.id) && server.sees($0.place.identity) && !storage.repositories.contains($0.id)
         }
-        let effects = Message.alertServerEffects(
-            moved: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement != nil }).names,
-            starting: MachineGroup(others.filter { $0.machine.awaitedStart != nil }).names,
-            off: MachineGroup(others.filter { $0.machine.awaitedStart == nil && $0.machine.placement == nil }).names,
-            bound: MachineGroup(bound.compactMap(state.machines.stored)).names,
-            repositories: Message.naming(local.map(\.name.text).sorted()),
-            stuck: stuck.names, reason: starts.reason(for: stuck) ?? state.protection.obstacleToRestart(from: server))
-        let fault = fault(of: server, hasMachines: !bound.isEmpty, effects.arguments.isEmpty ? .empty : effects)
+        let effects: Message = fates.message(repositories: Message.naming(local.map(\.name.text).sorted()))
+        let fault = fault(of: server, hasMachines: !fates.bound.isEmpty, effects)
         // A machine that is down must not wait for the end of a planned absence.
-        if fault.hold < Self.plannedAbsence { machines.formUnion(bound + stuck.numbers) }
+        if fault.hold < Self.plannedAbsence { machines.formUnion(suffering) }
         let isOfStorage = server.lease.fence?.cause == .storageLost && storage.fencedServers.contains(server.id)
-        let isSymptom = isOfStorage && stuck.isEmpty && bound.isEmpty
-        let affected = Set(others.map { $0.machine.id } + bound + stuck.numbers)
+        let isSymptom = isOfStorage && suffering.isEmpty
+        let affected = Set(fates.freed.map { $0.machine.id } + suffering)
         findings.append(
             AlertFinding(
-                "server/\(server.id)", stuck.isEmpty ? fault.severity : .critical, fault.message, extent: 1 + stuck.count + local.count,
-                object: AlertObject(.server, server.name.text), machines: Array(affected), hold: isSymptom ? Self.returnTime : fault.hold))
+                "server/\(server.id)", fates.stuck.isEmpty ? fault.severity : .critical, fault.message,
+                extent: 1 + fates.countOfFailures + local.count, object: AlertObject(.server, server.name.text), machines: Array(affected),
+                hold: isSymptom ? Self.returnTime : fault.hold))
+    }
+
+    /// Whether a server that is down still renews its lease. Its machines run then, and nobody may declare it dead.
+    private func isAlive(_ server: Server) -> Bool {
+        server.lease.fence == nil && (server.lease.renewal == .storage || server.isSessionOpen && isHalted(server))
     }
 
     /// The hold times outlast a fence with the normal lease, so a power cut is one message.

@@ -83,6 +83,8 @@ package struct AlertDocument: APIObject {
     package var severity: String
     package var code: String
     package var arguments: [String: JSONValue]?
+    /// Nil in the answer of an agent of release 0.1.0.
+    package var title: String?
     package var message: String
     package var remedy: RemedyDocument?
     package var since: APITime
@@ -106,7 +108,8 @@ package struct AlertDocument: APIObject {
                 "`critical` if machines are down or out of reach, or will be soon. The pool sends no message about `advice`."),
             Field("code", "The kind of the alert, as a stable word such as `alert-server-fenced`."),
             Field("arguments", "The values in `message`, by name."),
-            Field("message", "The facts, in sentences."),
+            Field("title", "The alert in one line. It begins with the machines that are down. An agent of release 0.1.0 has none."),
+            Field("message", "The facts, in sentences: what is down and why, what the pool will do, and what works again."),
             Field("remedy", "The advice. Absent if the alert is over."),
             Field("since", .time, "The time at which the cause was first seen."),
             Field("endedAt", .time, "The time at which the alert ended. Absent while it is open."),
@@ -168,7 +171,7 @@ package struct AlertListDocument: APIObject {
     package static let schema = SchemaNotes(
         "AlertList", "The pool's alerts.",
         [
-            Field("alerts", "The open alerts by severity, servers and repositories first. Ended alerts follow, the newest first."),
+            Field("alerts", "The open alerts by severity, first those whose machines are down. Ended alerts follow, the newest first."),
             Field("channels", "The channels that are switched on. Empty if the pool sends no alerts, or if you see only a part of it."),
             Field("mayHandle", "Whether you may acknowledge, mute and reset alerts."),
         ])

@@ -1,11 +1,12 @@
 import PoolModel
 
-/// The words of alerts. The first sentence of an alert is the subject of its mail.
+/// The words of alerts. `AlertTitles` has their titles.
 enum AlertWords {
     static let all: [Message: String] = [
         .alertAcknowledged: "Alert {alert} was acknowledged.{reason? The reason: {reason}}",
         .alertAddressInvalid: "A mail address is not valid. => Write each address like ops@example.org, without a name and without spaces.",
-        .alertAgentBlocked: "The agent of server {server} waits for an operator.{effects} {reason}",
+        .alertAgentBlocked:
+            "The agent of server {server} waits for an operator.{effects:facts} {reason}",
         .alertAgentCrashed: """
         The agent of server {server} has crashed{count>1? {count} times}. => Read the lines with `crash` in `journalctl -u ovm-agent` on \
         that server. They name the requests that were in work. Report this as a bug in ovm. The alert ends after a day without a crash.
@@ -16,14 +17,15 @@ enum AlertWords {
         {server}].{@server-show {server}}
         """,
         .alertAgentHalted: """
-        The agent of server {server} has halted, and only renews its lease. The usual cause is a full or broken system disk.{effects} \
+        The agent of server {server} has halted, and only renews its lease. The usual cause is a full or broken system \
+        disk.{effects:facts} \
         => Remove the cause that the agent's journal names[ (`journalctl -u ovm-agent` on {server})]. Then restart the agent[: \
-        `systemctl restart ovm-agent`].{@server-show {server}}
+        `systemctl restart ovm-agent`].{effects:advice}{@server-show {server}}
         """,
         .alertAgentStopped: """
-        The agent of server {server} was stopped, and has not started again.{effects} \
+        The agent of server {server} was stopped, and has not started again.{effects:facts} \
         => Switch the server on, or start its agent[: `systemctl \
-        start ovm-agent` on {server}].{@server-show {server}}
+        start ovm-agent` on {server}].{effects:advice}{@server-show {server}}
         """,
         .alertAuthorityEnds: """
         The pool's certificate authority {days?expires in {days} {days>1?days|day}|has expired}. Clients reject all servers after its \
@@ -63,6 +65,16 @@ enum AlertWords {
         .alertLoginInvalid: """
         The user or the password for the mail server is not valid. => Use at most {limit} bytes for each, without control characters. The \
         user must not have a colon.
+        """,
+        .alertMachineFates: """
+        {stuck?These machines cannot start again: {stuck}.}{reasons:facts}{off? These machines are off: {off}.}{stranded? These machines \
+        may be down, and the pool will not restart them by itself: {stranded}.}{obstacle:facts}{unknown? The state of these machines is \
+        unknown: {unknown}.}{repositories? No other server reaches these repositories: {repositories}.}{restarting? The pool will restart \
+        these protected machines by itself, on servers that have room: {restarting}. That begins about {seconds} s after the \
+        failure{delayed?, because the pool waits longer when many servers fail together|, or a minute later if the master or the storage \
+        has failed too}.}{stuck? The pool will start {stuck} by itself when the obstacle is gone.}{starting? These machines are starting \
+        on other servers: {starting}.}{moved? These machines have started on other servers: {moved}.} => {reasons:advice}{stranded? To \
+        free {stranded}, make sure that server {server} is off, and declare it dead[: `ovm server declare-dead {server}`].}
         """,
         .alertMachinesDown: """
         {count>1?{count} protected machines cannot|A protected machine cannot} start again: {vms}. {count>1?The \
@@ -122,6 +134,7 @@ enum AlertWords {
         """,
         .alertProxyInvalid: "The proxy is not valid. => Write it like http://proxy.example.org:3128, without a user and without a path.",
         .alertReasonInvalid: "The reason is missing or not valid. => Write one line of at most {limit} bytes.",
+        .alertReasonOfMachine: "The reason for {vm}: {reason}",
         .alertRebootFailed: "The rolling restart has failed (task {task}). {cause}",
         .alertRepositoryFull: """
         Repository "{repository}" is full. Virtual machines with disks there may get write errors. => Enlarge the storage, delete disks, \
@@ -141,6 +154,7 @@ enum AlertWords {
         Repository {repository} takes no writes from {servers}. => Check that the storage is mounted for writing. An NFS export needs \
         no_root_squash.[ `ovm doctor` on the server shows the cause.]{@storage-show {repository}}
         """,
+        .alertRestartOverdue: "The master should have fenced the server by now. The journal of the master's agent may have the cause.",
         .alertRulesBroken: """
         {count>1?{count} {strength} rules are|A {strength} rule is} broken: {rules}. => Migrate the machines, or change the rule.[ `ovm \
         rule show {rule}` names them.]
@@ -183,26 +197,26 @@ enum AlertWords {
         The journal of the agent has the cause[: `journalctl -u ovm-agent` on {server}].{@server-show {server}}
         """,
         .alertServerDead: """
-        Server {server} was declared dead, and is still missing.{effects} \
-        => Boot the server again, or remove it from the pool[: `ovm server \
-        delete {server}`].{@server-show {server}}
+        Server {server} was declared dead, and is still missing.{effects:facts} => {effects:advice} Boot server {server} again, or \
+        remove it from the pool[: `ovm server delete {server}`].{@server-show {server}}
         """,
         .alertServerEffects: """
-        {moved? These machines have started on other servers: {moved}.}{starting? These machines are starting on other servers: \
-        {starting}.}{off? These machines are off: {off}.}{bound? The state of these machines is unknown: {bound}.}{repositories? No other \
-        server reaches these repositories: {repositories}.}{stuck? These machines cannot start again: {stuck}.}{reason? {reason}}
+        {stuck?These machines cannot start again: {stuck}.}{reason:facts}{off? These machines are off: {off}.}{bound? The state of these \
+        machines is unknown: {bound}.}{repositories? No other server reaches these repositories: {repositories}.}{starting? These machines \
+        are starting on other servers: {starting}.}{moved? These machines have started on other servers: {moved}.} => {reason:advice}
         """,
-        .alertServerExcluded: "Server {server} has been missing since the recovery of the pool.{effects} {advice}",
+        .alertServerExcluded:
+            "Server {server} has been missing since the recovery of the pool.{effects:facts} {advice}",
         .alertServerFenced: """
         Server {server} was fenced{cause=lease-ended?, because its lease ended}{cause=requested? on request}{cause=network-lost?, because \
-        it lost its networks}{cause=storage-lost?, because it lost a repository}.{effects} \
-        => Check its power, its network and its storage. The server returns \
-        by itself after a boot.[ `ovm server show {server}` has the details.]{@server-show {server}}
+        it lost its networks}{cause=storage-lost?, because it lost a repository}.{effects:facts} => {effects:advice} Check the power, the \
+        network and the storage of server {server}. The server returns by itself after a boot.[ `ovm server show {server}` has the \
+        details.]{@server-show {server}}
         """,
         .alertServersCannotProtect: "The pool cannot protect machines on {servers}. {reason}",
         .alertServerUnreachable: """
-        Server {server} is unreachable.{effects} => Check its power, its network and its agent. If \
-        you have seen that the server is off, declare it dead[: `ovm server declare-dead {server}`].{@server-show {server}}
+        Server {server} is unreachable.{effects:facts} => Check the power, the network and the agent of server \
+        {server}.{effects:advice}{@server-show {server}}
         """,
         .alertServerWasFenced: """
         {event} The server is back. => Find the cause in its journal.[ `ovm server show {server}` has the details.]{@server-show {server}}

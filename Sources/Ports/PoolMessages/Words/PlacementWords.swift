@@ -119,6 +119,12 @@ enum PlacementWords {
         .lacksRole: "does not have the role `vm`",
         .lacksSavedStateStorage: "does not have the shared storage {path}, which holds the saved memory",
         .machineAlreadyRuns: "Virtual machine {vm} already runs on server {server}.",
+        .machineIsPinned: """
+        The machine is pinned to its preferred {servers>1?servers|server} {rest?{servers} and {rest} more|{servers:and}}.{refusals:facts}\
+        {others? Removing the pin would not be enough.{others:facts}} => {advice:advice}{others?{further?{further:advice} Then \
+        clear the preferred servers of {vm}[: `ovm vm set {vm} --preferred ""`].}| Another server can take {vm} if you clear its preferred \
+        servers[: `ovm vm set {vm} --preferred ""`].{@vm-set {vm}}}
+        """,
         .makeRuleSoft: "=> [To allow an exception, make the rule soft: `ovm rule set {rule} --soft`.]{@rule-set {rule}}",
         .makeSmaller: """
         => Make the virtual machine smaller[: `ovm vm set {vm}{mebibytes? --memory {mebibytes}M}{virtualCPUs? --vcpus \
@@ -152,8 +158,10 @@ enum PlacementWords {
         Choose fewer CPUs, or stop another virtual machine on that server.
         """,
         .noServerFits: "No server can {operation:placement} virtual machine {vm}. {reasons?{reasons} }=> {remedy}",
+        .noServerInService: "No server that runs virtual machines is in service.",
         .noServerNow: """
-        No server can take the virtual machine now. {reasons?{reasons} }=> [`ovm vm explain {vm}` shows all servers.]{@vm-explain {vm}}
+        {reasons?{reasons:facts}|No server can take the virtual machine now.} => {reasons:advice}[ `ovm vm explain {vm}` shows all \
+        servers.]{@vm-explain {vm}}
         """,
         .onlySuitableServer: "No other server is suitable",
         .othersStartFirst: "The pool is starting other virtual machines first, and will start this one afterwards.",
@@ -182,6 +190,10 @@ enum PlacementWords {
         .serversBusyStarting: """
         Virtual machine {vm} must wait, because all suitable servers are busy starting other machines. => The pool will try again in a \
         moment.
+        """,
+        .serversInServiceRefuse: """
+        No server in service can take the machine.{refusals:facts}{rest? {rest} more {rest>1?servers refuse|server refuses} it too.} \
+        => {advice:advice}
         """,
         .shareDisksFirst: """
         => To migrate {vm}, first replace its local disks with copies in a shared repository. [`ovm storage ls` lists the \

@@ -2,7 +2,7 @@ package import APIDocuments
 
 /// Alerts as text for people.
 package enum AlertText {
-    /// The table of the alerts. Their advice and the state of the delivery follow it.
+    /// The table of the titles. The facts and the advice of the open alerts follow it, and the state of the delivery.
     package struct Listing: StyledText {
         fileprivate let list: AlertListDocument
 
@@ -16,9 +16,12 @@ package enum AlertText {
             for alert in list.alerts {
                 table.add([
                     String(alert.id), AlertText.status(of: alert), QuantityText.time(alert.since),
-                    alert.endedAt.map(QuantityText.time) ?? "", alert.code, alert.unsent.joined(separator: ","), alert.message,
+                    alert.endedAt.map(QuantityText.time) ?? "", alert.code, alert.unsent.joined(separator: ","),
+                    alert.title ?? alert.message,
                 ])
-                if let remedy = alert.remedy { notes.append("Alert \(alert.id): \(remedy.whole)") }
+                if alert.endedAt == nil || list.alerts.count == 1 {
+                    notes += AlertText.details(of: alert).map { "Alert \(alert.id): \($0)" }
+                }
                 if alert.endedAt == nil { notes += AlertText.marks(of: alert) }
             }
             guard style.hasHeadings else { return table.text(in: style) }
@@ -36,7 +39,20 @@ package enum AlertText {
 
     /// Adds the alerts to the status of the pool.
     static func add(_ alerts: [AlertDocument], to list: inout PropertyList) {
-        for alert in alerts { list.add("alert \(alert.id)", status: "\(status(of: alert)), \(alert.message.followed(by: alert.remedy))") }
+        for alert in alerts {
+            guard let title: String = alert.title, alert.severity != "advice" else {
+                list.add("alert \(alert.id)", status: "\(status(of: alert)), \(alert.message.followed(by: alert.remedy))")
+                continue
+            }
+            list.add("alert \(alert.id)", status: "\(status(of: alert)), \(title)")
+            list.add("", details(of: alert))
+        }
+    }
+
+    /// The lines that follow the title.
+    private static func details(of alert: AlertDocument) -> [String] {
+        let addsFacts: Bool = alert.title.map { "\($0)." != alert.message } ?? false
+        return [addsFacts ? alert.message : nil, alert.remedy?.whole].compactMap(\.self)
     }
 
     package static func sentence(of alert: AlertDocument) -> String {

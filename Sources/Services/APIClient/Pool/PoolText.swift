@@ -15,16 +15,14 @@ package enum PoolText {
         let pool = answered.document
         var list = PropertyList()
         list.add("pool", "\(pool.name) (\(pool.id))")
+        if answered.meta.master == nil { list.add("alerts", withoutMaster) }
+        AlertText.add(alerts.filter { $0.severity != AlertSeverity.advice.rawValue }, to: &list)
         list.add("address", pool.address.map { "\($0.url) (held by \($0.server ?? "no server"))" })
         list.add("master", "\(answered.meta.master ?? "unknown") (term \(answered.meta.term), index \(answered.meta.index))")
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
-        if answered.meta.master == nil {
-            list.add("alerts", withoutMaster)
-        } else if alerts.isEmpty {
-            list.add("alerts", "none")
-        }
-        AlertText.add(alerts, to: &list)
+        if answered.meta.master != nil, alerts.isEmpty { list.add("alerts", "none") }
+        AlertText.add(alerts.filter { $0.severity == AlertSeverity.advice.rawValue }, to: &list)
         list.add("virtual machines", line(of: pool.machines))
         list.add(
             "backups",

@@ -1,6 +1,7 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import PoolMessages
 import PoolModel
 import PoolRequests
 import PoolStateMachine
@@ -25,22 +26,13 @@ struct AlertHandlers: Handlers {
         let mayHandle = try await callers.caller(of: request).role >= .manager
         return try await reads.answer(request) { state, _ throws(APIRefusal) in
             let all = state.alerts(withEnded: wantsAll) + (own.map { [$0] } ?? [])
-            let open = all.filter(\.isOpen).sorted(by: Self.precedes)
+            let open = all.filter(\.isOpen).sorted { AlertRank($0) < AlertRank($1) }
             let ended = wantsAll ? all.filter { !$0.isOpen }.sorted { ($0.endedAt ?? .zero, $0.id) > ($1.endedAt ?? .zero, $1.id) } : []
             return AlertListDocument(
                 alerts: (open + ended).map { AlertDocument($0, state) },
                 channels: state.alertSettings.channels.map { AlertChannelDocument($0, failure: state.alertFailures[$0]) },
                 mayHandle: mayHandle)
         }
-    }
-
-    private static func precedes(_ left: Alert, _ right: Alert) -> Bool {
-        func rank(_ alert: Alert) -> (Int, PoolTime, UInt64) {
-            let kind = alert.cause.object?.kind
-            // Without a majority, all other alerts may be out of date.
-            return (alert.id == 0 ? 0 : kind == .server || kind == .repository ? 1 : 2, alert.cause.since, alert.id)
-        }
-        return left.cause.severity == right.cause.severity ? rank(left) < rank(right) : left.cause.severity > right.cause.severity
     }
 
     func acknowledgeAlert(_ request: APIRequest, _ wanted: AcknowledgeAlertRequest) async throws(APIRefusal) -> Reply<AlertDocument> {
@@ -132,6 +124,7 @@ extension AlertDocument {
             id: alert.id, subject: cause.subject, severity: cause.severity.rawValue, code: cause.message.code,
             arguments: cause.message.argumentsDocument, message: shown.sentence ?? "", remedy: alert.isOpen ? shown.remedy : nil,
             since: APITime(cause.since), endedAt: alert.endedAt.map { APITime($0) }, unsent: alert.unsent.map(\.rawValue))
+        title = cause.message.title
         object = cause.object.map { AlertObjectDocument($0) }
         machines = cause.machines.prefix(Self.mostMachines).compactMap { state.storedMachine($0)?.machine.name.text }.sorted()
         machineCount = cause.machines.count

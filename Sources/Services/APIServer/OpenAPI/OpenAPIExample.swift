@@ -145,6 +145,7 @@ enum OpenAPIExample {
         "webhook": "https://chat.example.org/hooks/secret", "proxy": "http://proxy.example.org:3128", "Alert.subject": "server/2",
         "AlertObject.name": "bravo", "AlertMark.by": "anna",
         "Alert.code": "alert-server-unreachable", "Alert.message": "Server bravo is unreachable.",
+        "Alert.title": "Server bravo is unreachable",
         "id": "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d10", "uuid": "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01", "name": "web01",
         "Pool.name": "demo", "Server.name": "alpha", "ServerReference.name": "alpha", "Card.name": "eth0", "Bridge.name": "xenbr0",
         "Member.name": "alpha", "Rule.name": "spread-web", "machines": "web01", "BrokenRule.rule": "spread-web",

@@ -1,0 +1,4 @@
+extension ChangedDecision {
+    /// The alert of a server tells what the pool will do with each machine. An agent of format 1 has no words for that message.
+    static let alertTellsFateOfMachines: ChangedDecision = ChangedDecision(format: 2)
+}
