@@ -107,7 +107,7 @@ export function spaceVerdict({ capacity, free }, repositories, alerts) {
   if (fullest.tone !== "good") return { gauges, note, tone: fullest.tone, word: `${percent(fullest.share)} full` };
   // The system disk of a server has no gauge.
   const full = alerts.find(({ subject }) => /^(server|repository)\/\d+\/(disk|space)$/.test(subject));
-  if (full) return { gauges, tone: "warn", word: "Nearly full", note: full.message };
+  if (full) return { gauges, tone: "warn", word: "Nearly full", note: full.title ?? full.message };
   const lost = repositories.find(({ status }) => status === "unreachable");
   if (lost) return { gauges, tone: "warn", word: "Unknown", note: `Storage ${lost.name} is unreachable` };
   return { gauges, note, tone: "good", word: "Enough room" };

@@ -7,15 +7,16 @@ import { mayAct, useSession } from "../base/session.js";
 import { useTicks } from "../base/usage.js";
 import { count, digits, moment, principalName } from "../base/words.js";
 import { DeadDialog } from "../screens/server.js";
-import { Button, Card, ProblemBox, Time, useReading } from "./basics.js";
+import { Button, Card, IconButton, ProblemBox, Time, useReading } from "./basics.js";
 import { Field, FormDialog } from "./dialog.js";
 import { Status } from "./icon.js";
 import { MaintenanceDialog } from "./maintenance.js";
 import { FenceDialog } from "./protection.js";
 import { RemedyButton, pageOfRemedy } from "./remedy.js";
 
-/** More alerts would push the rest of the first screen out of the window. */
-const MOST_ON_FIRST_SCREEN = 4;
+/** More alerts would push the four answers out of the window. A phone shows two (home.css). */
+const MOST_ON_FIRST_SCREEN = 3;
+const MOST_ADVICE = 4;
 const MOST_NAMES = 8;
 /** The id of the alert that a server has made without the pool. It takes no acknowledgement and no mute. */
 const LOCAL_ALERT = 0;
@@ -124,16 +125,31 @@ function Before({ since }) {
 }
 
 /**
+ * Whether machines wait for the operator. The alert of a pool with the data format 1 does not tell them from those that the pool restarts.
+ * @param {API.Alert} alert
+ */
+function needsDeclaration(alert) {
+  const effects = /** @type {{ code?: string, arguments?: { stranded?: object } } | undefined} */ (alert.arguments?.effects);
+  return effects?.code !== "alert-machine-fates" || alert.code === "alert-server-excluded" || Boolean(effects.arguments?.stranded);
+}
+
+/**
  * The word and the dialog of the next step for a server. A server that renews its lease is alive, so nobody may declare it dead.
- * @param {API.Server} server @param {PoolView} view
+ * @param {API.Alert} alert @param {API.Server} server @param {PoolView} view
  * @returns {[string, Function] | undefined}
  */
-function stepFor(server, view) {
+export function stepFor(alert, server, view) {
   if (server.status === "maintenance" && view.countMachinesOn(server.name)) return ["Evacuate", MaintenanceDialog];
   if (server.isReachable || server.status === "dead" || !view.countMachinesOn(server.name)) return undefined;
-  if (server.lease?.renewal !== "storage") return ["Declare dead", DeadDialog];
+  if (server.lease?.renewal !== "storage") return needsDeclaration(alert) ? ["Declare dead", DeadDialog] : undefined;
   return server.lease.protectedMachines > 0 ? ["Fence", FenceDialog] : undefined;
 }
+
+/**
+ * An agent of release 0.1.0 sends no title.
+ * @param {API.Alert} alert
+ */
+const titleOf = (alert) => alert.title ?? alert.message;
 
 /** @typedef {{ alert: API.Alert, onClose: () => void }} Handling */
 
@@ -143,7 +159,7 @@ function AcknowledgeDialog({ alert, onClose }) {
     request("POST", `/alerts/${part(alert.id)}/acknowledge`, { body: { reason: form.get("reason").trim() || undefined } });
   return html`
     <${FormDialog} title="Acknowledge the alert" action="Acknowledge" onClose=${onClose} onSubmit=${submit}>
-      <p>${alert.message}</p>
+      <p>${titleOf(alert)}</p>
       <${Field} label="Reason" name="reason" data-focus help="Optional. Others see your name and the reason. The alert stays open." />
     <//>
   `;
@@ -155,7 +171,7 @@ function MuteDialog({ alert, onClose }) {
     request("POST", `/alerts/${part(alert.id)}/mute`, { body: { seconds: Number(form.get("time")), reason: form.get("reason").trim() } });
   return html`
     <${FormDialog} title="Mute the alert" action="Mute" onClose=${onClose} onSubmit=${submit}>
-      <p>${alert.message}</p>
+      <p>${titleOf(alert)}</p>
       <${Field}
         label="Duration"
         name="time"
@@ -169,27 +185,26 @@ function MuteDialog({ alert, onClose }) {
 
 /**
  * The words of an alert and the text between them. The first word with the name of the root is no machine.
- * @param {API.Alert} alert
+ * @param {string} words @param {API.Alert} alert
  */
-function piecesOf({ message, machines, object }) {
-  const texts = message.split(/(`[^`]+`|[\w-]+(?:\.+[\w-]+)*)/);
+function piecesOf(words, { machines, object }) {
+  const texts = words.split(/(`[^`]+`|[\w-]+(?:\.+[\w-]+)*)/);
   const root = object ? texts.indexOf(object.name) : -1;
   return texts.map((text, place) => ({ text, isMachine: place !== root && object?.kind !== "machine" && machines.includes(text) }));
 }
 
-/** @param {{ alert: API.Alert }} props */
-function Sentence({ alert }) {
-  const pieces = piecesOf(alert).map(({ text, isMachine }) => (isMachine ? html`<a href=${`/ui/vms/${part(text)}`}>${text}</a>` : text));
-  return html`<b>${pieces}</b>`;
-}
+/** @param {{ words: string, alert: API.Alert }} props */
+const Linked = ({ words, alert }) =>
+  piecesOf(words, alert).map(({ text, isMachine }) => (isMachine ? html`<a href=${`/ui/vms/${part(text)}`}>${text}</a>` : text));
 
 /**
- * The machines that the sentence does not name.
+ * The machines that the words do not name.
  * @param {{ alert: API.Alert }} props
  */
 function Affected({ alert }) {
   const [most, setMost] = useState(MOST_NAMES);
-  const named = new Set(piecesOf(alert).filter((piece) => piece.isMachine).map((piece) => piece.text));
+  const pieces = [titleOf(alert), alert.message].flatMap((words) => piecesOf(words, alert));
+  const named = new Set(pieces.filter((piece) => piece.isMachine).map((piece) => piece.text));
   const machines = alert.machines.filter((name) => !named.has(name));
   const machineCount = alert.machineCount - named.size;
   const shown = machines.slice(0, most);
@@ -212,7 +227,7 @@ function AlertActions({ alert, mayHandle }) {
   const { object, remedy, acknowledged, muted } = alert;
   const server = object?.kind === "server" ? view.named("servers", object.name) : undefined;
   const isLost = alert.subject === `server/${server?.id}` && alert.code !== "alert-agent-halted";
-  const step = server && isLost && mayAct(session, "manager") && !view.blockedReason && stepFor(server, view);
+  const step = server && isLost && mayAct(session, "manager") && !view.blockedReason && stepFor(alert, server, view);
   const page = object ? OBJECT_PAGES[object.kind]?.(part(object.name)) : SUBJECT_PAGES[alert.subject.split("/")[0]];
   const reset = () => request("POST", `/alerts/${part(alert.id)}/reset`).catch((refusal) => setState({ problem: refusal }));
   return html`
@@ -234,15 +249,20 @@ function AlertActions({ alert, mayHandle }) {
   `;
 }
 
-/** @param {{ alert: API.Alert, mayHandle: boolean, hasPast: boolean }} props */
-function AlertRow({ alert, mayHandle, hasPast }) {
+/** @param {{ alert: API.Alert, mayHandle: boolean, isUrgent: boolean }} props */
+function AlertRow({ alert, mayHandle, isUrgent }) {
+  const [isFolded, setFolded] = useState(isUrgent);
+  const title = titleOf(alert);
   const { since, endedAt, acknowledged, muted, unsent } = alert;
   const look = LOOKS[endedAt ? "resolved" : alert.severity];
   return html`
-    <li data-tone=${muted ? "quiet" : look.tone} data-subject=${alert.subject}>
+    <li class=${isFolded ? "folded" : undefined} data-tone=${muted ? "quiet" : look.tone} data-subject=${alert.subject}>
       <${Status} status=${look} />
       <div class="alert-text">
-        <${Sentence} alert=${alert} />
+        <b><${Linked} words=${title} alert=${alert} /></b>
+        ${![title, `${title}.`].includes(alert.message) && html`
+          <p class="facts-of-alert"><${Linked} words=${alert.message} alert=${alert} /></p>
+        `}
         ${!endedAt && alert.remedy?.text && html`<p class="note">${alert.remedy.text}</p>`}
         <${Affected} alert=${alert} />
         ${acknowledged && html`
@@ -253,18 +273,27 @@ function AlertRow({ alert, mayHandle, hasPast }) {
           <small>
             ${endedAt ? html`From <${Time} at=${since} /> to <${Time} at=${endedAt} />` : html`Since <${Time} at=${since} />`}
             ${unsent.length > 0 && ` · not yet sent by ${unsent.join(" and ")}`}
-            ${hasPast && html`<${Before} since=${since} />`}
+            ${isUrgent && html`<${Before} since=${since} />`}
           </small>
         `}
       </div>
+      ${isUrgent && html`
+        <${IconButton}
+          kind="fold"
+          icon=${isFolded ? "down" : "up"}
+          label="Show all of the alert"
+          aria-expanded=${!isFolded}
+          onClick=${() => setFolded(!isFolded)}
+        />
+      `}
       ${!endedAt && html`<${AlertActions} alert=${alert} mayHandle=${mayHandle} />`}
     </li>
   `;
 }
 
 /**
- * `hasPast`: each alert links to the moment before it, which costs a request.
- * @param {{ alerts: API.Alert[], mayHandle?: boolean, hasPast?: boolean }} props
+ * `isUrgent`: each alert begins folded, and links to the moment before it, which costs a request.
+ * @param {{ alerts: API.Alert[], mayHandle?: boolean, isUrgent?: boolean }} props
  */
 export const AlertList = ({ alerts, ...rest }) => html`
   <ul class="alert-list">${alerts.map((alert) => html`<${AlertRow} key=${alert.id} alert=${alert} ...${rest} />`)}</ul>
@@ -273,14 +302,13 @@ export const AlertList = ({ alerts, ...rest }) => html`
 /** The top of a first screen. */
 export function UrgentAlerts() {
   const { unmuted, mayHandle, problem } = useAlerts();
-  const further = unmuted.length - MOST_ON_FIRST_SCREEN;
   return html`
     <${ProblemBox} problem=${problem} title="The alerts cannot be read" />
     ${unmuted.length > 0 && html`
       <section class="card urgent">
         <h2 class="hidden">Open alerts</h2>
-        <${AlertList} alerts=${unmuted.slice(0, MOST_ON_FIRST_SCREEN)} mayHandle=${mayHandle} hasPast />
-        ${further > 0 && html`<a class="more" href="/ui/alerts">${count(further, "more alert")}</a>`}
+        <${AlertList} alerts=${unmuted.slice(0, MOST_ON_FIRST_SCREEN)} mayHandle=${mayHandle} isUrgent />
+        ${unmuted.length > 2 && html`<a class="more" href="/ui/alerts">All ${count(unmuted.length, "alert")}</a>`}
       </section>
     `}
   `;
@@ -288,7 +316,7 @@ export function UrgentAlerts() {
 
 export function AdviceCard() {
   const { advice, mayHandle } = useAlerts();
-  const shown = advice.filter((alert) => !alert.muted).slice(0, MOST_ON_FIRST_SCREEN);
+  const shown = advice.filter((alert) => !alert.muted).slice(0, MOST_ADVICE);
   return shown.length > 0 && html`
     <${Card} title="Advice" actions=${advice.length > shown.length && html`<a class="more" href="/ui/alerts">All advice</a>`}>
       <${AlertList} alerts=${shown} mayHandle=${mayHandle} />

@@ -202,7 +202,8 @@ export const SOURCES = [
     ],
   }),
   source({
-    read: async () => (await get("/alerts", STALE)).alerts.filter(({ endedAt }) => !endedAt).map(({ message }) => ({ name: message })),
+    read: async () => (await get("/alerts", STALE)).alerts.filter(({ endedAt }) => !endedAt)
+      .map(({ title, message }) => ({ name: title ?? message })),
     noun: "Alert", also: "acknowledge mute", icon: "bell", screen: "alerts", page: () => "/ui/alerts",
   }),
 ];

@@ -56,7 +56,8 @@ def test_an_answer_is_green_only_for_good_news(screen):
 
 def test_an_alert_is_acknowledged_muted_and_reset(screen):
     lost = {"id": 1, "severity": "critical", "subject": "repository/1", "code": "alert-repository-lost", "arguments": {},
-            "message": "Lost: web01.", "since": TIME, "unsent": [], "machines": ["web01", "web02"], "machineCount": 2}
+            "title": "web01 waits", "message": "It is lost.", "since": TIME, "unsent": [], "machines": ["web01", "web02"],
+            "machineCount": 2}
     advice = lost | {"id": 2, "severity": "advice", "subject": "delivery", "message": "Nowhere."}
     marks, sent = {}, []
 
@@ -88,6 +89,47 @@ def test_an_alert_is_acknowledged_muted_and_reset(screen):
 
     expect(page.locator(".alert-count")).to_have_text("1")
     assert sent == [("acknowledge", {"reason": "cable"}), ("mute", {"seconds": 3600, "reason": "cable"}), ("reset", None)]
+
+
+@pytest.mark.parametrize("width, height", [(1440, 900), (1280, 720), (1024, 768), (390, 800)])
+def test_many_long_alerts_leave_the_four_answers_on_the_first_screen(screen, width, height, tmp_path):
+    names = [f"patient-database-{number}" for number in range(40)]
+    alert = {"severity": "critical", "code": "alert-server-fenced", "arguments": {}, "since": TIME, "unsent": ["mail"], "machines": names,
+             "machineCount": 40, "title": f"{names[0]}, {names[1]} and 38 more cannot restart. Server alpha-in-the-north-wing was fenced",
+             "message": "No server in service can take the machine. " * 40 + "The end.", "remedy": {"text": "Stop other machines. " * 30},
+             "acknowledged": {"by": "anna", "at": TIME, "reason": "The technician comes. " * 11}}
+    alerts = [alert | {"id": number, "subject": f"server/{number}"} for number in range(1, 13)]
+    answer = checked("GET /v1/alerts", 200, {"alerts": alerts, "channels": [], "mayHandle": True} | META)
+    screen.page.route("**/v1/alerts?*", lambda route: route.fulfill(json=answer))
+    screen.page.set_viewport_size({"width": width, "height": height})
+    page = screen.open()
+    first = page.locator(".urgent li").first
+
+    expect(first).to_be_visible()
+    expect(page.locator(".answer")).to_have_count(4)
+    expect(page.get_by_text("Checking …")).to_have_count(0)
+    page.screenshot(path=tmp_path / "first-screen.png")
+    # On a phone, the navigation covers the lower edge of the window.
+    edge = page.locator(".side").bounding_box()["y"] if width < 760 else height
+    assert max(box["y"] + box["height"] for box in (each.bounding_box() for each in page.locator(".answer").all())) <= edge
+    expect(first.get_by_role("link", name=names[0], exact=True)).to_be_in_viewport()
+
+    first.get_by_role("button", name="Show all of the alert").click()
+    assert first.locator(".facts-of-alert").evaluate("(text) => text.clientHeight > 0 && text.scrollHeight <= text.clientHeight")
+    page.get_by_role("link", name="All 12 alerts").click()
+    expect(page.locator(".alert-list > li", has_text="The end.")).to_have_count(12)
+
+
+@pytest.mark.parametrize("fate, offers", [("restarting", 0), ("stranded", 1)])
+def test_an_alert_offers_declare_dead_only_for_machines_that_need_it(screen, fate, offers):
+    steps = screen.open("licences").evaluate("""async (fate) => {
+      const { stepFor } = await import("/ui/assets/components/alert-list.js");
+      const server = { name: "beta", status: "unreachable", isReachable: false, lease: { renewal: "none", protectedMachines: 1 } };
+      const alert = { arguments: { effects: { code: "alert-machine-fates", arguments: { [fate]: {} } } } };
+      return stepFor(alert, server, { countMachinesOn: () => 1 })?.slice(0, 1) ?? [];
+    }""", fate)
+
+    assert steps == ["Declare dead"] * offers
 
 
 def test_another_machine_is_one_click_away_and_keeps_the_tab(screen):

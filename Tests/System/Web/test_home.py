@@ -50,6 +50,7 @@ def test_a_lost_server_is_one_alert(tab, pool, start_on, halted):
     # The alert of an earlier test about this server can still be open. Only the new one names the machine.
     expect(page.locator(".urgent li", has_text="stranded")).to_have_attribute("data-subject", re.compile("^server/"), timeout=60_000)
     card = page.locator(".urgent li", has_text=server)
+    card.get_by_role("button", name="Show all of the alert").click()
     before = card.get_by_role("link", name=re.compile("^The pool .* before"))
     expect(before).to_be_visible()
     expect(card).to_have_count(1)
