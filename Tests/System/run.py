@@ -183,6 +183,7 @@ def main(arguments):
         "lint-checks": "Tests/System/Lint/test_lint.py",
         "web-types": "Sources/WebUI/types/generate.py && tsc --project Sources/WebUI",
         "chaos-judge": "python3 Tests/System/Chaos/test_judge.py",
+        "alert-judge": "python3 Tests/System/Chaos/test_alert_words.py",
         "formats": "Tests/System/Releases/test_formats.py",
         "installer": "python3 Tests/System/Server/test_installer.py",
         "test-runners": "python3 Tests/System/test_runners.py",

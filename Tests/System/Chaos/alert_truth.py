@@ -6,6 +6,7 @@ CHANNELS = ("mail", "webhook")
 # An alert that comes back within this time stays for as long.
 RELAPSE = 300
 DELIVERY = 5
+TITLE_LENGTH = 123
 
 
 @dataclasses.dataclass
@@ -73,3 +74,21 @@ def judge_cause(cause, alerts, is_due, letters):
         for channel in CHANNELS:
             if cause.limit < (delay := arrival(alert, channel, letters) - cause.begin) < math.inf:
                 yield "late", f"The {channel} about {root} came after {delay:.0f} s."
+
+
+def judge_words(lists, letters):
+    """The findings about titles and advice. All machines of the pool must be protected, so that none needs a declaration of death."""
+    findings = []
+    for alert in (alert for _, listed in lists for alert in listed):
+        title = alert.get("title", "")
+        if not 0 < len(title) <= TITLE_LENGTH or not title.isprintable():
+            findings.append(("bad-title", f"Alert {alert['id']} has no title of one line: {title!r}"))
+        elif alert["severity"] != "advice" and alert.get("object", {}).get("name", "") not in title:
+            findings.append(("bad-title", f"The title of alert {alert['id']} lacks its root: {title}"))
+    for letter in letters:
+        if "declare-dead" in letter["text"]:
+            findings.append(("needless-advice", f"A message offers `declare-dead` for protected machines: {letter['text']}"))
+        first = re.match(r"(\w+): (?:This is no longer so: )?(.*?) \(Alert", letter["text"])
+        if letter["channel"] == "mail" and not (first and f"] {first[1]}: {first[2]}" in letter["subject"]):
+            findings.append(("bad-subject", f"The subject is not the title of the first alert: {letter['subject']}"))
+    return list(dict.fromkeys(findings))

@@ -2,7 +2,7 @@
 """alerts.py PROGRAM: takes storage, a server and a guest from a pool of real agents. Judges its alerts, its mails and its webhook."""
 import contextlib, json, pathlib, subprocess, sys, time
 
-from alert_truth import ALERT_ROWS, DELIVERY, Cause, judge_alerts
+from alert_truth import ALERT_ROWS, DELIVERY, Cause, judge_alerts, judge_words
 from conditions import Conditions
 from servers import Failure, Site, enter_namespaces, run, running_on, wait
 
@@ -87,6 +87,7 @@ def main():
         time.sleep(DELIVERY)
         letters = [json.loads(line) for line in received.read_text().splitlines()]
         findings, checked = judge_alerts(play.causes, play.lists, letters)
+        findings += judge_words(play.lists, letters)
         findings += [("not-checked", f"The row `{row}` had no check.") for row in ALERT_ROWS if not checked[row]]
         findings += [("crash", json.dumps(event)) for event in site.events if event["event"] == "crash"]
         for letter in letters:
