@@ -97,6 +97,22 @@ struct ExpiryTests {
         #expect(try [0, 6, 3].map(hasDraft) == [true, true, false])
     }
 
+    @Test("a proven time that is behind stamps nothing in a folder")
+    func stampsWithPresentTime() async throws {
+        let clock = PoolClock(years: 3)
+        let scene = try await Scene(PretendedImages(), at: nil, clock.connect)
+        let engine: any StorageEngine = scene.storage.engine(for: scene.place)
+        await scene.perform(.create(scene.volume("disks/web.img"), size: Mebibytes(1)), attempt(5))
+        rename(scene.path("disks/web.img"), scene.path(".bin/7-1-web"))
+        rename(scene.path("disks/.web.img.json"), scene.path(".bin/7-1-web.json"))
+        _ = try engine.makeDraft("disks/mail", as: attempt(6), bytes: 1 << 20, sharing: nil)
+
+        try engine.expire(at: engine.settings.now() + .seconds(-30 * 86_400))
+        try engine.expire()
+
+        #expect(exists(scene.path(".bin/7-1-web")) && exists(scene.path("disks/.mail-6-1.draft")))
+    }
+
     @Test("a base stays for 40 days of the pool's time", arguments: [RepositoryKind.folder, .thinPool, .ceph])
     func endsBase(kind: RepositoryKind) async throws {
         let clock = PoolClock(years: 3)

@@ -7,18 +7,23 @@ struct FirstSights {
     static let limit: Int = 4 << 20
 
     private let now: PoolTime
+    private let stamp: PoolTime
     /// Seconds since 1970.
     private let former: [String: Int64]
     private var present: [String: Int64] = [:]
 
-    init(_ record: [UInt8], at now: PoolTime) {
+    /// - Parameters:
+    ///   - now: the proven time.
+    ///   - stamp: the present time, if the proven one is behind it.
+    init(_ record: [UInt8], at now: PoolTime, stamp: PoolTime? = nil) {
         self.now = now
+        self.stamp = stamp ?? now
         former = SmallDocument.decode([String: Int64].self, record) ?? [:]
     }
 
     /// - Parameter state: names the object as it is now. So its life begins again after each change.
     mutating func isOver(_ state: String, after life: Duration) -> Bool {
-        let seconds: Int64 = former[state] ?? now.seconds
+        let seconds: Int64 = former[state] ?? stamp.seconds
         guard PoolTime(ofFile: seconds) + life > now else { return true }
         present[state] = seconds
         return false

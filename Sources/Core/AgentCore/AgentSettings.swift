@@ -40,6 +40,8 @@ package struct AgentSettings: Hashable, Sendable {
     package var addresses: ServerAddresses?
     /// The placements whose guests `ovm agent stop-guests` has shut down. Their domains have not vanished by a fault.
     package var stoppedGuests: Set<DomainOwnership> = []
+    /// The time that the former runs of this agent have seen pass.
+    package var observedTime: ObservedTime = ObservedTime()
     /// The time between two checks of the duties that have no deadline of their own.
     package var dutyInterval: Duration = .milliseconds(250)
     /// The time between two listings of the domains, if nothing requires an earlier one.

@@ -73,7 +73,7 @@ extension Agent {
     /// The master's reports that the log lacks.
     func masterReports() -> [MissingReport] {
         guard mastershipStatus.isMaster, stopping == nil else { return [] }
-        let snapshots = state.dueSnapshotSteps(at: realTime).map {
+        let snapshots = state.dueSnapshotSteps(at: realTime, timeEnding: time(ending:)).map {
             MissingReport(subject: .snapshot($0.snapshot), command: $0.command, principal: .master(identity.server))
         }
         return snapshots + reachabilityReports() + [formatReport()].compactMap { $0 } + startReports()

@@ -13,6 +13,8 @@ package struct AgreedTime: Hashable, Sendable {
     package let doubt: Duration
     /// How far two right clocks may differ.
     package let tolerance: Duration
+    /// A proven time is not enough for a deletion.
+    package fileprivate(set) var observed: ObservedTime = ObservedTime()
 
     /// The time at a later reading of this server's clocks. A jump of its wall clock changes nothing.
     package func wall(at now: AgentTime) -> PoolTime {
@@ -121,13 +123,25 @@ extension Agent {
     }
 
     private mutating func agreeOnTime() {
-        clocks.agreed = clocks.agree(
+        var agreed: AgreedTime = clocks.agree(
             at: now, on: identity.server, voters: raft.configuration.voters, tolerance: settings.clockTolerance, floor: state.poolTime)
+        agreed.observed = clocks.agreed?.observed ?? settings.observedTime
+        if mayStamp { agreed.observed.note(AgentTime(monotonic: now.monotonic, wall: agreed.time.wall + agreed.doubt)) }
+        clocks.agreed = agreed
+    }
+
+    /// An agent stamps nothing before it has applied its log. Its clock may be far behind that log.
+    private var mayStamp: Bool { session.startIndex.map { state.appliedIndex >= $0 } ?? false }
+
+    /// The time by which a life of this length may end. Nil if none may end yet.
+    func time(ending life: Duration) -> PoolTime? {
+        clocks.agreed?.observed.time(ending: life, at: AgentTime(monotonic: now.monotonic, wall: realTime))
     }
 
     /// Agrees on the time again once a second, and after a jump of this server's clock.
     private mutating func followClocks() {
         guard let known = clocks.agreed, now.monotonic - known.time.monotonic < .seconds(1) else { return agreeOnTime() }
+        if !known.observed.isCounting, mayStamp { return agreeOnTime() }
         // An agent that starts learns the pool's time only with its log. That can take a single voter's proof away, and it corrects a
         // time that no majority has proved.
         let mayChange: Bool = raft.configuration.voters.count == 1 ? known.isProven : !known.isProven

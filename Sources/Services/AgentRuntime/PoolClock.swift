@@ -16,11 +16,16 @@ package final class PoolClock: ClockPort {
         return AgentTime(monotonic: now.monotonic, wall: agreed.withLock { $0?.wall(at: now) } ?? now.wall)
     }
 
-    /// The time by which data may be deleted. Nil unless the clocks of a majority show it.
+    /// Nil unless the clocks of a majority agree. It leaves out the time that this server has not seen pass.
     package func provenTime() -> PoolTime? {
         let now: AgentTime = own.now()
-        return agreed.withLock { $0?.isProven == true ? $0?.wall(at: now) : nil }
+        guard let known: AgreedTime = agreed.withLock({ $0 }), known.isProven else { return nil }
+        let time: AgentTime = AgentTime(monotonic: now.monotonic, wall: known.wall(at: now))
+        return known.observed.time(ending: ObservedTime.longestLifeOfFiles, at: time)
     }
+
+    /// For the next run of the agent. Nil before the first step of this one.
+    package var observed: ObservedTime? { agreed.withLock { $0?.observed } }
 
     package var doubt: Duration { agreed.withLock { $0?.doubt ?? .zero } }
 

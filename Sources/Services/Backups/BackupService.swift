@@ -75,7 +75,8 @@ package actor BackupService: BackupPort {
         while true {
             do { try await Task.sleep(for: .seconds(60)) } catch { return }
             guard let (state, context) = await read(), context.mastership.isMaster, !context.isStopping else { continue }
-            for command in FileExpiry(state, at: clock.now().wall).commands {
+            guard let time: PoolTime = clock.provenTime() else { continue }
+            for command in FileExpiry(state, at: time).commands {
                 _ = await pool?.write(command, principal: .master(server), reason: "", idempotency: nil, expected: nil)
             }
         }

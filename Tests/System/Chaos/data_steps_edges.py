@@ -164,6 +164,39 @@ def slow_clock_alone(turn):
 
 
 @step
+def fast_clock_alone(turn):
+    """The clock of a pool's only server jumps ahead by three days while its agent is stopped. Then the agent runs for a week."""
+    def age_record(days):
+        """Makes the agent's last run longer."""
+        server.agent.terminate()
+        server.agent.wait()
+        file = server.data / "observed-time"
+        stretches = [[int(word) for word in line.split()] for line in file.read_text().splitlines()] if file.exists() else []
+        if stretches:
+            stretches[-1][1] += days * DAY * 1000
+            file.write_text("".join(f"{origin} {end}\n" for origin, end in stretches))
+
+    def is_binned():
+        return "old" in str(pool.get("repositories/main/bin")["volumes"])
+
+    with small_pool(turn) as pool:
+        server, = pool.servers
+        age_record(8)
+        set_clock(turn, pool, server, 8 * DAY)
+        pool.ovm("snapshot create erp before --expires 1d")
+        pool.ovm("disk create old --size 1M")
+        pool.ovm("disk delete old")
+        set_clock(turn, pool, server, 11 * DAY)
+        pool.ovm("disk create other --size 1M")
+        pool.ovm("disk delete other")
+        turn.check(TIME, "before" in pool.ovm("snapshot ls erp"), "A clock that is ahead has ended a snapshot.")
+        turn.check(BIN, is_binned(), "A clock that is ahead has emptied the bin.")
+        age_record(8)
+        set_clock(turn, pool, server, 19 * DAY)
+        wait("the end of the snapshot, and of the disk in the bin", lambda: not is_binned() and "before" not in pool.ovm("snapshot ls erp"))
+
+
+@step
 def slow_clock_of_two(turn):
     """Two servers were off for three days, and the clock of the second one has stood still."""
     with small_pool(turn, servers=2) as pool:

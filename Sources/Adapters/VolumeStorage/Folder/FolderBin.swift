@@ -53,14 +53,14 @@ struct FolderBin {
     }
 
     /// An entry without a stamp gets one now, because its file has the time of another clock.
-    func expire(after life: Duration, at now: PoolTime) throws(StorageStop) {
+    func expire(after life: Duration, at now: PoolTime, stamp: PoolTime) throws(StorageStop) {
         for name in try entries().map(\.entry) {
             guard var note: VolumeNote = try note(of: name) else { continue }
             if let deleted: Int64 = note.deleted {
                 if PoolTime(ofFile: deleted / 1_000) + life <= now { try purge(name) }
                 continue
             }
-            note.deleted = now.milliseconds
+            note.deleted = stamp.milliseconds
             // On a full file system, the other entries must still go.
             do throws(StorageStop) { try write(note, of: name) } catch { continue }
         }

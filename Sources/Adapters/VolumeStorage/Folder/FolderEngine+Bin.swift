@@ -68,8 +68,9 @@ extension FolderEngine {
         guard let now else { return }
         let root: OpenFolder = try openRoot()
         let bin: FolderBin = try openBin()
-        try bin.expire(after: settings.binTime, at: now)
-        var sights: FirstSights = FirstSights(try bin.folder.read(Self.sightsName, limit: FirstSights.limit) ?? [], at: now)
+        let stamp: PoolTime = settings.now()
+        try bin.expire(after: settings.binTime, at: now, stamp: stamp)
+        var sights: FirstSights = FirstSights(try bin.folder.read(Self.sightsName, limit: FirstSights.limit) ?? [], at: now, stamp: stamp)
         func removeIfOld(_ name: String, in folder: OpenFolder, of kind: String, after life: Duration) throws(StorageStop) {
             guard let status: FileStatus = try folder.status(of: name), status.isFile else { return }
             let state: String = "\(kind)/\(name) \(status.inode) \(status.bytes) \(status.modified.milliseconds)"

@@ -215,7 +215,7 @@ struct AgentProcess {
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await backups.run() }, { await restoreTests.run() }, { await networks?.run(beside: loop) },
                     { await leases.keepNote(boot: boot, loop) }, { await address.run(in: loop) },
-                    { await connections?.run(beside: loop) },
+                    { await connections?.run(beside: loop) }, { await keepObservedTime() },
                     { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                 ])
@@ -256,6 +256,12 @@ struct AgentProcess {
         await RunCounter(of: directory).keepCounting { error in
             log.error("\(error.withoutGeneralAdvice) The agent keeps running, and retries every minute.")
         }
+    }
+
+    private func keepObservedTime() async {
+        await ObservedTimeFile(of: directory).keep(
+            { poolClock.observed },
+            report: { error in log.error("\(error.withoutGeneralAdvice) The agent keeps running, and retries every minute.") })
     }
 
     private func serve(
@@ -355,6 +361,7 @@ struct AgentProcess {
         let facts = try await hypervisor.facts(seeing: stored.repositoryPlaces, through: volumes)
         var settings = configuration.agentSettings
         settings.stoppedGuests = StoppedGuests(directory: directory).read()
+        settings.observedTime = ObservedTimeFile(of: directory).read()
         let core = try Agent(
             identity: identity, settings: settings, stored: stored, coder: WirePoolCoding(),
             initialPeers: configuration.peerDescriptions, facts: facts,
