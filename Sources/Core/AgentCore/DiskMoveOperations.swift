@@ -12,6 +12,7 @@ struct DiskMoveOperations {
         switch step {
         case .copy(let move):
             guard let disk = transfer(of: move.volumes, task, isWritten: true) else { return nil }
+            if step.deviceServer != nil { return .move(.settle(on: disk.copy, leaving: disk.original, removesDevice: true)) }
             guard let guest = move.guest else { return .copy(disk.copy, from: disk.original, size: disk.size) }
             return .move(
                 state.isPlaced(guest)

@@ -175,7 +175,7 @@ extension StorageOperation {
             .adopt(let volume), .resize(let volume, _), .delete(let volume), .release(let volume), .move(.discard(let volume)):
             [volume.repository]
         case .copy(let volume, let other, _), .importDisk(let volume, let other, _, _), .move(.mirror(let volume, let other, _)),
-            .move(.settle(let volume, let other)):
+            .move(.settle(let volume, let other, _)):
             [volume.repository, other.repository]
         case .snapshot(let clones, _): clones.map(\.place.repository)
         case .export(let volume, let disks, _): [volume.repository] + disks.map(\.place.repository)

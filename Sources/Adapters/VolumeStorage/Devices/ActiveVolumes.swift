@@ -84,6 +84,18 @@ final class ActiveVolumes: Sendable {
         }
     }
 
+    /// Removes the device of a volume that no machine has, without waiting for `idleTime`.
+    ///
+    /// - Returns: false if the device stays, because it is open or other work needs it.
+    func remove(_ volume: VolumePlace, _ engine: any StorageEngine) throws(StorageStop) -> Bool {
+        let name: Name = Name(volume.file, in: volume.repository)
+        guard memory.withLock({ $0.users[name] == nil && $0.removing.insert(name).inserted }) else { return false }
+        defer { memory.withLock { _ = $0.removing.remove(name) } }
+        guard try engine.activeFiles().contains(volume.file) else { return true }
+        try engine.deactivate(volume.file)
+        return try !engine.activeFiles().contains(volume.file)
+    }
+
     /// Removes the devices that nobody needs. It returns at once while a former call waits for the storage.
     func sweep(_ place: RepositoryPlace, _ engine: any StorageEngine, at now: MonotonicInstant) throws(StorageStop) {
         let mayBegin = memory.withLock { memory -> Bool in

@@ -11,7 +11,9 @@ extension DiskMoveStep {
     }
 
     /// The volume that no machine may write to meanwhile. A mirrored volume is none: its machine must be able to start after a failure.
-    var source: VolumeID? { if case .copy(let move) = self, move.guest == nil { move.volumes.old } else { nil } }
+    var source: VolumeID? {
+        if case .copy(let move) = self, move.guest == nil || deviceServer != nil { move.volumes.old } else { nil }
+    }
 
     /// The placement that may have a mirror during this step.
     var guest: DiskMove.Guest? {
@@ -23,7 +25,7 @@ extension DiskMoveStep {
 
     /// The server that must do the step, because it may have the mirror. A late attempt can also have mirrored a later domain there.
     func host(_ machines: MachineTable) -> ServerID? {
-        guest.flatMap { machines[$0.machine]?.placement?.server == $0.server ? $0.server : nil }
+        deviceServer ?? guest.flatMap { machines[$0.machine]?.placement?.server == $0.server ? $0.server : nil }
     }
 }
 
@@ -43,7 +45,7 @@ extension PoolStorage {
         _ step: DiskMoveStep, of job: StorageJob, _ result: StorageOperationResult, _ pool: StorageSurroundings,
         _ context: inout ApplyContext
     ) {
-        var next = job
+        var next: StorageJob = job.bound(to: nil)
         next.isCancelled = false
         let failure: Message? =
             switch result {
@@ -53,12 +55,13 @@ extension PoolStorage {
             }
         next.failure = job.failure ?? failure
         switch step {
+        case .copy where step.deviceServer != nil && failure == nil: break
         case .copy(let move):
             if let failure, let old = volumes[move.volumes.old] {
                 context.note(old, .volumeChanged, .diskNotMoved(volume: old.name, cause: failure))
             }
             let settle = DiskMoveStep.settle(move, isSwitched: failure == nil)
-            next.nextSubjects = move.guest == nil ? release(move, leaving: settle.volume, job.id, &context) : [.move(settle)]
+            next.nextSubjects = step.source != nil ? release(move, leaving: settle.volume, job.id, &context) : [.move(settle)]
         case .settle(let move, _): next.nextSubjects = release(move, leaving: step.volume, job.id, &context)
         case .remove(let id):
             guard let volume = volumes[id] else { break }

@@ -9,8 +9,11 @@ enum DiskMover {
     static func move(_ disk: VolumeReference, to target: RepositoryReference, _ state: inout PoolState) throws(Refused) -> CommandResult {
         let (volume, repository) = (try state.storage.existing(disk), try state.storage.existing(target))
         let guest = try DiskMoveReview(state).approve(volume, to: repository)
-        let steps = begin(CarriedDisks(repositories: [repository], volumes: [volume]), &state).map {
-            StorageJobSubject.move(.copy(DiskMove($0, guest: guest)))
+        let servers: [ServerID] = guest == nil ? try DeviceRemoval.servers(for: volume, state) : []
+        var steps: [StorageJobSubject] = []
+        for move in begin(CarriedDisks(repositories: [repository], volumes: [volume]), &state) {
+            steps += servers.map { .move(.removeDevice(move, on: $0)) }
+            steps.append(.move(.copy(DiskMove(move, guest: guest))))
         }
         return state.storage.beginJob(
             .moveVolume, about: .volume(volume.id), named: volume.name.text, volume.owners, steps, state.surroundings, &state.context)
@@ -58,6 +61,10 @@ enum DiskMover {
     ///
     /// - Returns: the result for the job. A complete copy counts as failed if the switch is not possible any more.
     static func take(_ result: StorageOperationResult, of job: StorageJob, _ state: inout PoolState) -> StorageOperationResult {
+        if job.moveStep?.deviceServer != nil {
+            guard case .done = result else { return result }
+            return job.isCancelled ? .cancelled : job.failure.map { .failed(cause: $0) } ?? result
+        }
         switch (job.subject, result) {
         case (.move(.copy(let move)), .done):
             guard !job.isCancelled else { return .cancelled }
@@ -75,7 +82,9 @@ enum DiskMover {
     }
 
     /// Lets a copy without a mirror fail if its machine has an unmanaged domain. That domain may be gone before the copy ends.
+    /// The copy also fails if a server could hide such a domain.
     static func followSightings(_ command: PoolCommand, _ state: inout PoolState) {
+        DeviceRemoval.follow(command, &state)
         guard case .unmanagedDomains(_, _, let domains) = command else { return }
         for domain in domains {
             guard let machine = state.machines[domain.machine] else { continue }

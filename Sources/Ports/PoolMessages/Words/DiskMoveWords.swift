@@ -16,12 +16,22 @@ enum DiskMoveWords {
         The pool was recovered during a move. So the copy "{volume}" may be incomplete, or may have the newest data. => If the file of \
         the original disk is gone, adopt the copy and attach it instead[: `ovm storage adopt {repository} --file {path}`].
         """,
+        .diskMoveAwaitsBackup: """
+        Disk "{volume}" cannot move now, because task {task} is making its backup. => Wait until the task ends[: `ovm task watch \
+        {task}`].{@task-watch {task}}
+        """,
         .diskMoveComplete: """
         The disk has moved. Its former file stays in the bin for a day.
         """,
         .diskMoveIsEnding: """
         Task {task} cannot be cancelled, because it only cleans up now. => Wait until the task ends[: `ovm task watch \
         {task}`].{@task-watch {task}}
+        """,
+        .diskMoveLostServer: """
+        The agent of server {server} was stopped or lost while it copied the disk. The disk stays where it was. => Move the disk again.
+        """,
+        .diskMoveNeedsServer: """
+        Disk "{volume}" cannot move, because server {server} is unreachable and may still be able to write to the disk. {remedy}
         """,
         .diskMoveUnderWay: """
         Task {task} is moving a disk of virtual machine {vm}. => Wait until the task ends, or cancel it[: `ovm task cancel \
