@@ -1,4 +1,5 @@
 import AgentPorts
+import Foundation
 import Glibc
 import PoolModel
 import Testing
@@ -124,6 +125,35 @@ struct SandboxTests {
                 if checks > 5 { throw StopSign.cancelled }
             }
         }
+    }
+
+    @Test("a sandbox that is killed during its start leaves no process")
+    func leavesNoProcess() throws {
+        try workshop.write("image".utf8, to: "image")
+        let source: String = workshop.path("image")
+        let job: Sandbox.Job = Sandbox.Job(program: "/usr/bin/tail", package: "coreutils", arguments: ["-f", "/source"], source: source)
+        func survivors() -> [Int32] {
+            ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { Int32($0) }.filter { process in
+                let words: Data? = try? FileHandle(forReadingAtPath: "/proc/\(process)/cmdline")?.readToEnd()
+                return String(decoding: words ?? Data(), as: UTF8.self).contains(source)
+            }
+        }
+
+        for round in 0..<100 {
+            let end: ContinuousClock.Instant = ContinuousClock.now + .microseconds(200 * round)
+            #expect(throws: StopSign.cancelled) {
+                _ = try sandbox.output(of: job) { () throws(VolumeError) in
+                    while ContinuousClock.now < end { sched_yield() }
+                    throw StopSign.cancelled
+                }
+            }
+        }
+
+        let deadline: ContinuousClock.Instant = ContinuousClock.now + .seconds(20)
+        while !survivors().isEmpty, ContinuousClock.now < deadline { sched_yield() }
+        let left: [Int32] = survivors()
+        for process in left { kill(process, SIGKILL) }
+        #expect(left.isEmpty)
     }
 
     @Test("a missing program is named with its package")

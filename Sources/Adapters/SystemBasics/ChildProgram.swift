@@ -22,10 +22,13 @@ package struct ChildProgram {
 
     package let path: String
     private let arguments: [String]
+    private let kill: @Sendable (Int32) -> Void
 
-    package init(path: String, arguments: [String]) {
+    /// - Parameter kill: replaces SIGKILL, for a program that would leave other processes behind.
+    package init(path: String, arguments: [String], kill: (@Sendable (Int32) -> Void)? = nil) {
         self.path = path
         self.arguments = arguments
+        self.kill = kill ?? { _ = Glibc.kill($0, SIGKILL) }
     }
 
     /// - Parameters:
@@ -73,7 +76,7 @@ package struct ChildProgram {
                 poll(nil, 0, 1)
             }
         } catch {
-            kill(process, SIGKILL)
+            kill(process)
             _ = ProgramStart.status(of: process, 0)
             throw error
         }

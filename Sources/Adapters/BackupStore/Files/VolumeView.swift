@@ -61,6 +61,7 @@ struct VolumeView: FuseTree {
         defer { server.disconnect() }
         var program = WatchedProgram(FuseServer.launcher(on: folder, isWritable: isWritable) + opener + sandbox, call)
         program.view = server
+        program.isSandboxed = true
         program.stallLimit = WatchedProgram.noStallLimit
         // LVM would try to create /etc/lvm.
         program.variables = ["LVM_SYSTEM_DIR="]

@@ -1,5 +1,6 @@
 import AgentPorts
 import CLinuxFiles
+import DiskImages
 import Glibc
 import ServerEnvironment
 import SystemBasics
@@ -27,6 +28,8 @@ struct WatchedProgram {
     var grace = Duration.zero
     /// Long work yields the processor to the device models of guests. A person may wait for all other work.
     var niceness = 0
+    /// Whether the words end in those of `SandboxedReader`. The sandbox leaves the program's group of processes.
+    var isSandboxed: Bool = false
     /// The program gets this view as its descriptor 3.
     var view: FuseServer?
     /// Judges each line of the error output at once. An error ends the program.
@@ -125,6 +128,7 @@ struct WatchedProgram {
             if waitpid(process, &status, WNOHANG) == process { return }
             poll(nil, 0, 10)
         }
+        if isSandboxed { SandboxEnd.kill(process) }
         kill(-process, SIGKILL)
         // A program cannot die while it waits for an answer of the view. An earlier end of the view would let restic save a part.
         view?.disconnect()

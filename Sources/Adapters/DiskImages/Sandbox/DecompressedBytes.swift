@@ -142,7 +142,7 @@ private final class Filter {
     deinit {
         for descriptor in [input, output, unused] where descriptor >= 0 { close(descriptor) }
         guard !hasEnded else { return }
-        kill(process, SIGKILL)
+        SandboxEnd.kill(process)
         while waitpid(process, nil, 0) < 0, errno == EINTR {}
     }
 

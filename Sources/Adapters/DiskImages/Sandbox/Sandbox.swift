@@ -44,7 +44,7 @@ struct Sandbox: Sendable {
     ) throws(VolumeError) {
         try Self.requirePrograms(of: job)
         let words = Self.command(for: job)
-        let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()))
+        let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()), kill: SandboxEnd.kill)
         switch try child.run(input: CallFilter.bytes, check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job)
         case .failure(let failure):
