@@ -52,6 +52,42 @@ struct DHCPTests {
         #expect(try await server.run("while grep -qs dnsmasq /proc/\(second)/cmdline; do :; done; ls dhcp") == "")
     }
 
+    @Test("a dnsmasq that reads no request is started again, and an idle one is not")
+    func replacesHangingService() async throws {
+        let server: Scene = try await Scene()
+        let client: Scene = try await Scene()
+        let filter: PortFilter = try leased()
+        let agent: LinuxNetworks = server.agent()
+        try await server.run(
+            """
+            ip link add vif1.0 type veth peer name eth0 address 02:00:00:00:00:01 netns \(client.path)
+            ip link set vif1.0 alias 'ovm 02:00:00:00:00:01 lan' master lan up
+            """)
+        func ask(times: Int) async throws -> String {
+            try await client.run(
+                "ip link set eth0 up; busybox udhcpc -fnq -T 1 -t \(times) -s /bin/true -i eth0 >&2 && echo yes || echo no")
+        }
+        func processAfterPasses() async throws -> String {
+            for _ in 0..<3 { _ = try await agent.watch([filter]) }
+            return try await server.run("echo \(Self.process)")
+        }
+        let first: String = try await processAfterPasses()
+        #expect(try await ask(times: 20) == "yes")
+        #expect(try await processAfterPasses() == first)
+
+        try await server.run(
+            """
+            dnsmasq=$(tr -d ' ' < /proc/\(first)/task/\(first)/children)
+            kill -STOP $dnsmasq
+            until grep -q '^State:.T' /proc/$dnsmasq/status; do :; done
+            """)
+        #expect(try await ask(times: 1) == "no")
+
+        #expect(try await processAfterPasses() != first)
+        #expect(try await ask(times: 20) == "yes")
+        _ = try await agent.watch([])
+    }
+
     @Test("a service follows the cable of its guest, also while another port has no bridge")
     func followsCable() async throws {
         let server = try await Scene()

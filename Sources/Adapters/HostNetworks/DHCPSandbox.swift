@@ -28,11 +28,8 @@ struct DHCPSandbox {
 
     func stop(_ device: String) {
         let files = "\(folder)/\(device)"
-        // The end of the sandbox's first process ends all others. Another program may have its number by now.
-        let line = WholeFile.read("\(files).process")?.split(separator: "\n").first { $0.split(separator: "\"").contains("child-pid") }
-        if let line, let process = Int32(String(line.filter(\.isNumber))), Self.arguments(of: process).contains("\(files).conf") {
-            kill(process, SIGKILL)
-        }
+        // The end of the sandbox's first process ends all others.
+        if let process: Int32 = firstProcess(of: device) { kill(process, SIGKILL) }
         // The kernel would delete the device a moment later.
         programs.attempt("ip", ["link", "delete", "dev", device], timeout: .seconds(30))
         // These rules would swallow the requests of a port that has moved to another network.
@@ -40,13 +37,27 @@ struct DHCPSandbox {
         for suffix in ["process", "filter", "log", "conf"] { unlink("\(files).\(suffix)") }
     }
 
-    private static func arguments(of process: Int32) -> [String] {
-        let descriptor = open("/proc/\(process)/cmdline", O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return [] }
+    /// Nil if the service does not run.
+    func queue(of device: String) -> DHCPQueue? {
+        firstProcess(of: device).flatMap { DHCPQueue(sockets: Self.text("net/udp", of: $0), counters: Self.text("net/snmp", of: $0)) }
+    }
+
+    private func firstProcess(of device: String) -> Int32? {
+        let files: String = "\(folder)/\(device)"
+        let line = WholeFile.read("\(files).process")?.split(separator: "\n").first { $0.split(separator: "\"").contains("child-pid") }
+        guard let line, let process: Int32 = Int32(String(line.filter(\.isNumber))) else { return nil }
+        // Another program may have its number by now.
+        return Self.text("cmdline", of: process).split(separator: "\0").contains { $0 == "\(files).conf" } ? process : nil
+    }
+
+    /// The beginning of a file in /proc.
+    private static func text(_ file: String, of process: Int32) -> String {
+        let descriptor: Int32 = open("/proc/\(process)/\(file)", O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return "" }
         defer { close(descriptor) }
-        var bytes = [UInt8](repeating: 0, count: 4_096)
-        guard read(descriptor, &bytes, 4_096) > 0 else { return [] }
-        return bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+        var bytes: [UInt8] = [UInt8](repeating: 0, count: 4_096)
+        let count: Int = read(descriptor, &bytes, 4_096)
+        return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
     }
 
     /// test-systemd.py runs this text under the agent's unit. `ethtool` makes the kernel compute the checksums, which older clients check.

@@ -12,8 +12,12 @@ struct DHCPServices {
     private let sandbox: DHCPSandbox
     private var failedStarts: [NetworkID: (time: ContinuousClock.Instant, error: NetworkError)] = [:]
     private var starts = 0
+    private let queuePause: Duration
+    private var queues: [NetworkID: (time: ContinuousClock.Instant, queue: DHCPQueue?)] = [:]
 
-    init(paths: LinuxNetworks.Paths) {
+    /// - Parameter queuePause: the time between two looks at the requests that wait for a service.
+    init(paths: LinuxNetworks.Paths, queuePause: Duration) {
+        self.queuePause = queuePause
         programs = Programs(folders: paths.programs)
         sandbox = DHCPSandbox(folder: paths.dhcp, programs: programs)
     }
@@ -30,6 +34,7 @@ struct DHCPServices {
         let present = links.all.filter(\.isOfDHCP).map(\.name) + sandbox.devices
         for device in Set(present).subtracting(plans.values.map(\.device)) { sandbox.stop(device) }
         failedStarts = failedStarts.filter { plans[$0.key] != nil }
+        queues = queues.filter { plans[$0.key] != nil }
         // The rules of a service come before the filter of a port.
         let unplugged = Set(filters.filter(\.isUnplugged).map(\.address))
         let plugged = ports.filter { !unplugged.contains($0.address) }
@@ -51,10 +56,11 @@ struct DHCPServices {
             throw NetworkError("The server has a device \(plan.device) that the agent has not made. Rename or delete that device.")
         }
         let stamp = StampedRules(template: DHCPSandbox.version + plan.configuration).stamp
-        if link?.alias == stamp { return link }
+        if link?.alias == stamp, !hangs(plan) { return link }
         if let failed = failedStarts[plan.network], ContinuousClock.now < failed.time + Self.retry { throw failed.error }
         guard starts < Self.startsInPass else { return nil }
         starts += 1
+        queues[plan.network] = nil
         sandbox.stop(plan.device)
         do throws(NetworkError) { try sandbox.start(plan) } catch {
             failedStarts[plan.network] = (ContinuousClock.now, error)
@@ -63,6 +69,16 @@ struct DHCPServices {
         NetworkDevices.disableIPv6(on: plan.device)
         try programs.run("ip", ["link", "set", "dev", plan.device, "arp", "off", "alias", stamp])
         return try LinkReader().links()[plan.device]
+    }
+
+    /// Whether a request has waited for the service since the last look.
+    private mutating func hangs(_ plan: DHCPPlan) -> Bool {
+        let now: ContinuousClock.Instant = ContinuousClock.now
+        if let time: ContinuousClock.Instant = queues[plan.network]?.time, now < time + queuePause { return false }
+        let queue: DHCPQueue? = sandbox.queue(of: plan.device)
+        if let earlier: DHCPQueue = queues[plan.network]?.queue, queue?.isStuck(since: earlier) == true { return true }
+        queues[plan.network] = (now, queue)
+        return false
     }
 
     /// The device goes up only with its barrier.

@@ -28,7 +28,8 @@ package final class LinuxNetworks: NetworkPort {
 
     /// - Parameters:
     ///   - grace: how long a stored filter stays although no list has it.
-    ///   - readingPause: the time between two readings of the addresses and counters of the ports.
+    ///   - readingPause: the time between two readings of the addresses and counters of the ports. A dnsmasq counts as
+    ///     hanging if a request waits for it twice as long.
     ///   - enterThread: runs first on each thread. A test enters its network namespace there.
     package init(
         paths: Paths = Paths(), grace: Duration = .seconds(600), readingPause: Duration = .seconds(5),
@@ -39,7 +40,7 @@ package final class LinuxNetworks: NetworkPort {
         resolver = Mutex(PeerResolver(programs: Programs(folders: paths.programs)))
         filters = Mutex(PortFilters(paths: paths, grace: grace))
         observer = Mutex(PortObserver(programs: Programs(folders: paths.programs), pause: readingPause))
-        dhcp = Mutex(DHCPServices(paths: paths))
+        dhcp = Mutex(DHCPServices(paths: paths, queuePause: readingPause * 2))
     }
 
     package var script: String? { paths.script }
