@@ -24,6 +24,23 @@ import WireFormat
         }
     }
 
+    @Test("an agent that has just started warns of no member, and accepts it as soon as it knows its peers")
+    func earlyMember() async throws {
+        let pool: LaboratoryPool = try LaboratoryPool()
+        let starting: TestAgent = try await TestAgent.start(1, of: pool, hasReadLog: false)
+        let member: TestAgent = try await TestAgent.start(2, of: pool)
+        try member.knows([starting])
+        try await eventually("no attempt failed") { member.log.text.contains("There is no connection to server") }
+
+        try starting.knows([member])
+
+        try await member.connects(to: starting)
+        try await member.reaches(starting)
+        #expect(starting.log.endings.isEmpty, "\(starting.log.text)")
+        await starting.network.close()
+        await member.network.close()
+    }
+
     @Test("a server with another key than the member gets no messages, consoles or transfers")
     func forgedAnswer() async throws {
         let pool = try LaboratoryPool()

@@ -17,9 +17,12 @@ struct TestAgent: Sendable {
     let port: Int
 
     /// Starts an agent that listens. It has no peers yet.
+    ///
+    /// - Parameter hasReadLog: false for an agent that cannot know yet whether it has peers.
     static func start(
         _ number: UInt64, of pool: LaboratoryPool, credential: TLSCredential? = nil, port: Int = 0, limits: PeerLimits = .patient,
-        store: MetricStore = MetricStore(PeerNetwork.countedMetrics), consoles: (any ConsoleCallReceiver)? = nil
+        store: MetricStore = MetricStore(PeerNetwork.countedMetrics), consoles: (any ConsoleCallReceiver)? = nil,
+        hasReadLog: Bool = true
     ) async throws -> TestAgent {
         let servers = ServerKeys()
         let context = try pool.context(credential ?? pool.server(number), servers: servers)
@@ -32,6 +35,7 @@ struct TestAgent: Sendable {
         let network = PeerNetwork(
             configuration: configuration, eventLoop: MultiThreadedEventLoopGroup.singleton.next(), log: log.logger,
             factory: store)
+        if hasReadLog { network.setPeers([]) }
         let bound = try await network.listen(receiver: events, consoles: consoles)
         return TestAgent(server: ServerID(number), network: network, events: events, log: log, port: bound)
     }

@@ -11,6 +11,7 @@ import WireFormat
 extension PeerNetwork {
     func setPeersNow(_ listed: [PeerDescription]) {
         guard !isClosing else { return }
+        knowsPeers = true
         let former = peers
         let others = listed.filter { $0.server != configuration.server }
         peers = Dictionary(others.map { ($0.server, $0) }) { first, _ in first }

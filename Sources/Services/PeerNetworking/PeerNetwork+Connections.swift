@@ -32,6 +32,8 @@ extension PeerNetwork {
 
     private func register(_ channel: any Channel, route: PeerRoute?) throws(PeerRefusal) -> PeerConnectionID {
         guard !isClosing else { throw .closing }
+        // The member connects again as soon as this agent has connected to it.
+        guard knowsPeers else { throw .starting }
         if route == nil { makeRoomForStranger() }
         let id = PeerConnectionID(number: nextNumber())
         let wait = TimeAmount.nanoseconds(configuration.limits.introduction.wholeNanoseconds)

@@ -23,6 +23,8 @@ package actor PeerNetwork: PeerPort {
     private(set) var consoles: (any ConsoleCallReceiver)?
 
     var peers: [ServerID: PeerDescription] = [:]
+    /// False until the first `setPeers`. Each member would look like a stranger with an unknown key.
+    var knowsPeers: Bool = false
     /// The servers that may connect only to learn that they are out of the pool.
     var dismissed: [ServerID: PeerDescription] = [:]
     var addresses: PeerAddresses

@@ -2,6 +2,7 @@ import PoolModel
 
 /// The reason why this agent closed a connection. It becomes one log line.
 enum PeerRefusal: Error, Hashable, Sendable {
+    case starting
     case closing
     case tooManyStrangers
     case notIntroducedInTime
@@ -21,6 +22,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
 
     var message: String {
         switch self {
+        case .starting: "this agent does not know the members of its pool yet"
         case .closing: "this agent closes all connections while it stops"
         case .tooManyStrangers: "too many connections were waiting for their handshake"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
