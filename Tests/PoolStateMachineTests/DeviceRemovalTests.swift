@@ -123,6 +123,18 @@ struct DeviceRemovalTests {
         pool.expectEnd(of: task, .failed)
     }
 
+    @Test("a backup prevents the move, because its server may still make a device")
+    func awaitsBackup() throws {
+        var pool: Pool = try Pool()
+        let name: BackupName = try #require(BackupName("vault"))
+        let access: BackupAccess = BackupAccess(address: "/mnt/nas", key: "very-secret")
+        pool.scene.apply(.backup(.putTarget(BackupTargetDefinition(name: name, access: access, identity: "a"), isNew: true)))
+        pool.scene.apply(.backup(.backUp(.numbered(pool.id), target: nil, freezes: false)))
+        try #require(pool.scene.state.backups.jobs.first?.server != nil)
+
+        expectRefused(try pool.ask(), .volumeInUse)
+    }
+
     @Test("an open device, an unmanaged domain and a cancellation end the move before the copy", arguments: 0..<3)
     func endsEarly(cause: Int) throws {
         var pool: Pool = try Pool()
