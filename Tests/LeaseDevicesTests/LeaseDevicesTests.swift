@@ -151,6 +151,76 @@ struct LeaseDevicesTests {
         #expect(try device.beat(rebooted, place: scene.place, slot: 0).order == nil)
     }
 
+    /// A holder that runs one machine, on real slots and in virtual time.
+    private struct Holding {
+        let scene: Scene
+        let device = SlotDevice(secret: { [1] })
+        var holder: LeaseHolder
+        var hasStorage = true
+        var status: HolderStatus?
+        var now = LeaseTime(.zero)
+
+        init(_ scene: Scene) throws {
+            self.scene = scene
+            holder = LeaseHolder(boot: scene.identity)
+            let terms = LeaseTerms(since: .zero, leaseMilliseconds: 3_000, slots: scene.place)
+            let configuration = HolderConfiguration(
+                owner: scene.owner, asOf: LogIndex(1), session: SessionNumber(1), terms: terms, slot: 0, needsLease: true)
+            try scene.mark(owner: scene.owner.pool)
+            try give(.command(HolderCommand(number: 1, .configure(configuration))))
+            try give(.command(HolderCommand(number: 2, .answer(session: SessionNumber(1), terms: terms.digest, stamp: now))))
+        }
+
+        mutating func elapse(seconds: Int) throws {
+            for _ in 0..<seconds {
+                now = now + .seconds(1)
+                try give(.tick)
+            }
+        }
+
+        private mutating func give(_ input: HolderInput) throws {
+            for effect in holder.step(input, at: now) {
+                switch effect {
+                case .call(.listDomains): try give(.hostAnswered(.domains([])))
+                case .call(.findUnfinishedWrites): try give(.hostAnswered(.writes(.none)))
+                case .call: try give(.hostAnswered(.done))
+                case .beat(let beat, let place, let slot):
+                    try give(.beatEnded(hasStorage ? .written(try device.beat(beat, place: place, slot: slot)) : .failed))
+                case .appeal(let beat, let place, let slot):
+                    try give(.appealEnded(hasStorage ? .written(try device.appeal(beat, place: place, slot: slot)) : .failed))
+                case .tell(let told): status = told
+                case .save, .notice, .exit: break
+                }
+            }
+        }
+    }
+
+    @Test("an older order block that comes back hides no intent (fencing: appeal)", arguments: [false, true])
+    func refusesOlderOrderBlock(isFenced: Bool) throws {
+        let scene = try Scene()
+        let offset = SlotLayout.offset(ofOrder: 0)
+        let intent = SlotOrder(owner: scene.owner, session: SessionNumber(1), isIntent: true)
+        var server = try Holding(scene)
+        try server.elapse(seconds: 2)
+        let older = try scene.block(at: offset)
+        try server.device.write(intent, place: scene.place, slot: 0)
+        try server.elapse(seconds: 2)
+        try scene.put(older, at: offset)
+        try server.elapse(seconds: 2)
+        server.hasStorage = false
+        try server.elapse(seconds: 8)
+        try #require(server.status?.isLeaseValid == false)
+
+        if isFenced {
+            try server.device.write(intent, place: scene.place, slot: 0)
+            try scene.put(older, at: offset)
+        }
+        server.hasStorage = true
+        try server.elapse(seconds: 2)
+
+        #expect(server.status?.isLeaseValid == !isFenced)
+    }
+
     @Test("a forged beat cannot say that a server has ended its machines")
     func distrustsForgedBeats() throws {
         let scene = try Scene()

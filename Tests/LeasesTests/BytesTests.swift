@@ -26,6 +26,22 @@ struct BytesTests {
         }
     }
 
+    @Test("the shorter status and memory of release 0.1.0 are read, and new slots count as a copy then")
+    func readsShorterForms() throws {
+        var server = HeldServer.leased(hasStorage: true)
+        server.elapse(3_000)
+        server.beats.removeLast()
+        server.elapse(1_000)
+        try #require(server.status.hasSameSlotFile && HolderMemory(bytes: server.memory.bytes) == server.memory)
+
+        let status = try #require(HolderStatus(bytes: server.status.bytes.dropLast(8)))
+        server.memory = try #require(HolderMemory(bytes: server.memory.bytes.dropLast(5 * 8)))
+        server.restart()
+
+        #expect(status.hasNewSlots && !status.hasSameSlotFile)
+        #expect(server.status.hasNewSlots && !server.status.hasSameSlotFile && server.status.isLeaseValid)
+    }
+
     @Test("messages and the state survive their bytes; cut bytes are refused, and wrong ones do no harm")
     func readsMessages() {
         var server = HeldServer.leased(hasStorage: true)

@@ -234,19 +234,29 @@ package enum HolderStartFailure: Error, Hashable, Sendable {
 private final class BeatWriter: Sendable {
     typealias Write = @Sendable (Beat, SlotPlace, Int) throws(SlotFault) -> SlotFindings
 
-    private let threads: CallThreads
+    private let name: String
+    /// Each place has its own thread, because a write to storage that is gone may never end.
+    private let threads: Mutex<[SlotPlace: CallThreads]> = Mutex([:])
     private let lastFault = Mutex<SlotFault?>(nil)
     private let perform: Write
     private let log: @Sendable (String) -> Void
 
     init(name: String, log: @escaping @Sendable (String) -> Void, write: @escaping Write) {
-        threads = CallThreads(name: name, most: 1, mostWaiting: 1)
+        self.name = name
         perform = write
         self.log = log
     }
 
+    private func thread(for place: SlotPlace) -> CallThreads {
+        threads.withLock { threads in
+            let thread: CallThreads = threads[place] ?? CallThreads(name: name, most: 1, mostWaiting: 1)
+            threads[place] = thread
+            return thread
+        }
+    }
+
     func write(_ beat: Beat, _ place: SlotPlace, _ slot: Int, then report: @escaping @Sendable (BeatResult) -> Void) {
-        let isSubmitted = threads.submit {
+        let isSubmitted = thread(for: place).submit {
             var fault: SlotFault?
             do throws(SlotFault) { report(.written(try self.perform(beat, place, slot))) } catch {
                 fault = error

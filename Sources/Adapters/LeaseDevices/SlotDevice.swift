@@ -54,14 +54,23 @@ package struct SlotDevice: Sendable {
         let area = try open(place, of: beat.owner.pool, O_RDWR | O_CREAT)
         if try area.pool() != beat.owner.pool { try claim(area, at: place, for: beat.owner.pool) }
         let former = try area.read(2 * SlotLayout.blockSize, at: SlotLayout.offset(ofSlot: slot))
-        // An erasure or a repeated write must not bring back the order block that the holder notes. So the holder replaces zeros and
-        // outdated orders by its beat, which is no order.
+        let content: SlotContent = SlotContent(block: former.prefix(SlotLayout.blockSize))
+        // An erasure or a repeated write must not bring back the order block that the holder notes. So the holder replaces all older
+        // blocks and outdated orders by its beat, which is no order.
         let block = former.dropFirst(SlotLayout.blockSize)
-        if SlotOrder(block: block).map({ $0.isIntent || $0.session < beat.session }) ?? Self.isZero(block) {
+        if beat.counter(ofOrderBlock: block) < max(1, beat.leastOrderCounter), !isAwaited(block, slot: slot, by: beat, beside: content) {
             try area.write(beat.block, at: SlotLayout.offset(ofOrder: slot))
         }
         try area.write(signer.block(of: beat, slot: slot), at: SlotLayout.offset(ofSlot: slot))
-        return try findings(after: beat, slot: slot, former: SlotContent(block: former.prefix(SlotLayout.blockSize)), in: area)
+        return try findings(after: beat, slot: slot, former: content, in: area)
+    }
+
+    /// Whether the block has an order that this holder must obey, or a removed server that still writes to the same slot.
+    private func isAwaited(_ block: ArraySlice<UInt8>, slot: Int, by beat: Beat, beside content: SlotContent) -> Bool {
+        guard let order: SlotOrder = SlotOrder(block: block), !order.isIntent else { return false }
+        if order.owner == beat.owner { return order.session >= beat.session && signer.order(in: block, slot: slot, after: beat) != nil }
+        guard case .beat(let other) = content else { return false }
+        return other.owner == order.owner
     }
 
     /// Writes an appeal, then reads the order block. On NFS it uses a connection of its own, which passes the bar.
@@ -83,7 +92,9 @@ package struct SlotDevice: Sendable {
     private func findings(after beat: Beat, slot: Int, former: SlotContent, in area: some SlotFile) throws(SlotFault) -> SlotFindings {
         let block = try area.read(SlotLayout.blockSize, at: SlotLayout.offset(ofOrder: slot))[...]
         let order = signer.order(in: block, slot: slot, after: beat)
-        return SlotFindings(of: beat, file: try area.number(), former: former, orderMark: SlotLayout.mark(of: block), order: order)
+        return SlotFindings(
+            of: beat, file: try area.number(), former: former, orderMark: SlotLayout.mark(of: block),
+            orderCounter: beat.counter(ofOrderBlock: block), order: order)
     }
 
     /// Reads the first `count` slots at once, 12 KiB for each. The result has one element for each slot number.

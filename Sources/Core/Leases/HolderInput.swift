@@ -59,25 +59,27 @@ package enum HostAnswer: Hashable, Sendable {
 
 /// The findings of a holder around the write of a beat or an appeal.
 package struct SlotFindings: Hashable, Sendable {
+    /// The counter of the beat or the appeal.
+    let counter: UInt64
     /// The number of the file with the slots (its inode). A copy of the file usually has another one.
     package let file: UInt64
     /// The counter of the beat that the slot had before the write. Nil unless this holder wrote that beat, in this boot.
     package let formerCounter: UInt64?
     /// `SlotLayout.mark` of the order block, from a read after the write.
     package let orderMark: UInt64
+    /// `Beat.counter(ofOrderBlock:)` of that block.
+    let orderCounter: UInt64
     /// The signed order in that block.
     package let order: SlotOrder?
 
     /// - Parameter former: the content of the slot before `beat` was written.
-    package init(of beat: Beat, file: UInt64, former: SlotContent, orderMark: UInt64, order: SlotOrder?) {
+    package init(of beat: Beat, file: UInt64, former: SlotContent, orderMark: UInt64, orderCounter: UInt64 = 0, order: SlotOrder?) {
+        counter = beat.counter
         self.file = file
         self.orderMark = orderMark
         self.order = order
-        if case .beat(let found) = former, found.owner == beat.owner, found.boot == beat.boot {
-            formerCounter = found.counter
-        } else {
-            formerCounter = nil
-        }
+        self.orderCounter = orderCounter
+        formerCounter = beat.ownCounter(in: former)
     }
 }
 

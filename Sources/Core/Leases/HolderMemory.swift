@@ -58,6 +58,7 @@ package struct HolderMemory: Hashable, Sendable {
         slots.write(to: &writer)
         writer.add(isAppealing)
         writer.add(isThawedByHand)
+        slots.writeAdditions(to: &writer)
         return writer.bytes
     }
 
@@ -82,6 +83,7 @@ package struct HolderMemory: Hashable, Sendable {
         slots = SlotMemory(from: &reader)
         isAppealing = reader.flag()
         isThawedByHand = reader.flag()
+        slots.readAdditions(from: &reader)
         guard reader.isSound else { return nil }
     }
 }

@@ -100,6 +100,8 @@ package struct HolderStatus: Hashable, Sendable {
     package var hasSeenFence = false
     /// Whether the slots are a new file or a copy. No beat renews the lease until the command `trustSlots`.
     package var hasNewSlots = false
+    /// Whether the new slots are the file that the holder has trusted, and lack at most its last beats. Release 0.1.0 does not report that.
+    package var hasSameSlotFile: Bool = false
 
     package init(stamp: LeaseTime) { self.stamp = stamp }
 }
@@ -169,6 +171,7 @@ extension HolderStatus {
         writer.add(lastBeat)
         writer.add(hasSeenFence)
         writer.add(hasNewSlots)
+        writer.add(hasSameSlotFile)
         return writer.bytes
     }
 
@@ -185,6 +188,7 @@ extension HolderStatus {
         lastBeat = reader.word()
         hasSeenFence = reader.flag()
         hasNewSlots = reader.flag()
+        hasSameSlotFile = reader.isAtEnd ? false : reader.flag()
         guard reader.isSound else { return nil }
     }
 }

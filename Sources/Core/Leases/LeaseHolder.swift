@@ -12,6 +12,8 @@ package struct LeaseHolder: Sendable {
     private var nextRound: LeaseTime?
     private var writing: (beat: Beat, slot: Int, began: LeaseTime)?
     private var appealing: (beat: Beat, lastCounter: UInt64, began: LeaseTime)?
+    /// The beats and appeals that have not ended, also those at a former place of the slots.
+    private var openWrites: Int = 0
     private var lastBeat: LeaseTime?
     /// The last session for which "ended" was tried, and whether it is in the slot.
     private var endedBeat: (session: SessionNumber, isWritten: Bool)?
@@ -71,8 +73,7 @@ package struct LeaseHolder: Sendable {
         if memory.slots.isReplaced, !formerSlots.isReplaced { effects.append(.notice(.slotsReplaced)) }
         if memory.slots.hasSeenFence, !formerSlots.hasSeenFence { effects.append(.notice(.fenceSeen)) }
         precondition(memory.leaseEnd.map { now.remaining(until: $0) > .zero } ?? true, "a lease outlived its end")
-        let isWriting = writing != nil || appealing != nil
-        let action = host.next(&memory, delaysBar: barDelay != nil, isWriting: isWriting, at: now, &effects)
+        let action = host.next(&memory, delaysBar: barDelay != nil, isWriting: openWrites > 0, at: now, &effects)
         if action != .exit, let beat = nextBeat(isRound: isRound, now) { effects.append(beat) }
         if action != .exit, isRound, let appeal = nextAppeal(now) { effects.append(appeal) }
         tell(always: mustTell, isRound: isRound, now, &effects)
@@ -166,6 +167,11 @@ package struct LeaseHolder: Sendable {
         if new.terms != old?.terms || new.owner != old?.owner {
             digest = new.terms?.digest
             lastBeat = nil
+            if new.terms?.slots != old?.terms?.slots {
+                // A write to storage that is gone may never end.
+                writing = nil
+                appealing = nil
+            }
             // Another length of the lease does not turn a copy into the original.
             if !memory.slots.isReplaced || new.terms?.slots != old?.terms?.slots { memory.slots = SlotMemory() }
             memory.leaseEnd = memory.leaseEnd?.earlier(now + memory.timing.lease)
@@ -214,14 +220,27 @@ package struct LeaseHolder: Sendable {
 
     private mutating func makeBeat(_ configuration: HolderConfiguration, terms: UInt64) -> Beat {
         memory.beatCounter &+= 1
-        return Beat(
+        openWrites += 1
+        var beat: Beat = Beat(
             owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter,
             terms: terms, logIndex: configuration.logIndex, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
+        beat.leastOrderCounter = memory.slots.orderCounter
+        return beat
+    }
+
+    /// Counts the end of a write.
+    ///
+    /// - Returns: false if the result belongs to another write than `awaited`.
+    private mutating func countEnd(_ result: BeatResult, awaited: Beat?) -> Bool {
+        openWrites = max(0, openWrites - 1)
+        guard case .written(let found) = result else { return true }
+        return found.counter == awaited?.counter
     }
 
     private func isCurrent(_ beat: Beat) -> Bool { beat.terms == digest && beat.owner == memory.configuration?.owner }
 
     private mutating func beatEnded(_ result: BeatResult, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        guard countEnd(result, awaited: writing?.beat) else { return }
         guard let (beat, slot, began) = writing.take(), case .written(let found) = result, isCurrent(beat) else { return }
         lastBeat = now
         if beat.isEnded {
@@ -268,6 +287,7 @@ package struct LeaseHolder: Sendable {
     }
 
     private mutating func appealEnded(_ result: BeatResult, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        guard countEnd(result, awaited: appealing?.beat) else { return }
         guard let (beat, counter, began) = appealing.take(), case .written(let found) = result, isCurrent(beat) else { return }
         // A beat that has landed meanwhile would make these findings look like a copy.
         guard !obey(found.order, &effects), memory.isAppealing, !hasSeenFence, memory.slots.lastCounter == counter else { return }
@@ -299,6 +319,7 @@ package struct LeaseHolder: Sendable {
         status.hasWatchdog = hasWatchdog && !host.hasTimerFailed
         status.isArmed = memory.isArmed
         status.hasNewSlots = memory.slots.isReplaced
+        status.hasSameSlotFile = status.hasNewSlots && memory.slots.isSameFile
         status.seesSlots = !status.hasNewSlots && lastBeat.map { now.elapsed(since: $0) <= LeaseTiming.interval * 3 } == true
         status.hasGuestNetwork = hasGuestNetwork
         status.hasSeenFence = hasSeenFence

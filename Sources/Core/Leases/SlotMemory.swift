@@ -8,7 +8,23 @@ struct SlotMemory: Hashable, Sendable {
         let orderMark: UInt64
     }
 
+    /// The last beat on slots that the holder has trusted.
+    private struct Origin: Hashable, Sendable {
+        let file: UInt64
+        let counter: UInt64
+
+        func matches(_ found: SlotFindings) -> Bool {
+            guard found.file == file, let former: UInt64 = found.formerCounter else { return false }
+            return former >= counter || counter - former <= SlotLayout.mostLostBeats
+        }
+    }
+
     private var baseline: Baseline?
+    /// The highest counter that a baseline's order block has had.
+    private(set) var orderCounter: UInt64 = 0
+    private var origin: Origin?
+    /// Whether the replaced slots are the trusted file, and lack at most its last beats.
+    private(set) var isSameFile: Bool = false
     private var file: UInt64 = 0
     /// The counter of the last beat that has reached the storage, or 0.
     private(set) var lastCounter: UInt64 = 0
@@ -28,6 +44,8 @@ struct SlotMemory: Hashable, Sendable {
     /// Notes a beat that has reached the storage.
     mutating func wrote(_ beat: Beat, _ found: SlotFindings, at now: LeaseTime) {
         if lastCounter > 0, !isOriginal(found) {
+            if !isReplaced { origin = Origin(file: file, counter: lastCounter) }
+            isSameFile = origin?.matches(found) ?? false
             replacedAt = now
             baseline = nil
         }
@@ -35,9 +53,10 @@ struct SlotMemory: Hashable, Sendable {
         lastCounter = beat.counter
     }
 
-    /// Notes a beat that has renewed a valid lease.
+    /// Notes a beat that has renewed a valid lease. An older order block has come back once, so it could also come back after an intent.
     mutating func renewed(in slot: Int, _ found: SlotFindings) {
-        baseline = Baseline(slot: slot, orderMark: found.orderMark)
+        baseline = found.orderCounter < orderCounter ? nil : Baseline(slot: slot, orderMark: found.orderMark)
+        orderCounter = max(orderCounter, found.orderCounter)
         hasSeenFence = false
     }
 
@@ -85,5 +104,22 @@ struct SlotMemory: Hashable, Sendable {
         writer.add(lastCounter)
         writer.add(optional: replacedAt) { $0.add($1) }
         writer.add(hasSeenFence)
+    }
+
+    /// Reads the fields that the memory of release 0.1.0 lacks.
+    mutating func readAdditions(from reader: inout WordReader) {
+        guard !reader.isAtEnd else { return }
+        orderCounter = reader.word()
+        origin = reader.optional { Origin(file: $0.word(), counter: $0.word()) }
+        isSameFile = reader.flag()
+    }
+
+    func writeAdditions(to writer: inout WordWriter) {
+        writer.add(orderCounter)
+        writer.add(optional: origin) {
+            $0.add($1.file)
+            $0.add($1.counter)
+        }
+        writer.add(isSameFile)
     }
 }

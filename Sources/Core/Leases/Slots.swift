@@ -11,6 +11,9 @@ package enum SlotLayout {
     package static func offset(ofOrder slot: Int) -> Int { offset(ofSlot: slot) + blockSize }
     package static func offset(ofAppeal slot: Int) -> Int { offset(ofOrder: slot) + blockSize }
 
+    /// Storage that crashes loses the writes of up to 30 s. A slot that lacks more beats counts as a copy.
+    package static let mostLostBeats: UInt64 = 30
+
     /// A hash of the fields of any block. It tells whether the block has changed.
     package static func mark(of block: ArraySlice<UInt8>) -> UInt64 { WordWriter.checksum(block.prefix(signedSize)) }
 
@@ -82,6 +85,8 @@ package struct Beat: Hashable, Sendable {
     package let hasGuestNetwork: Bool
     /// The mark of the appeal block beside the slot. The reader adds it, so an appeal counts as a new beat.
     fileprivate var appeal: UInt64 = 0
+    /// The holder refuses an order block with an older counter, so the writer of the beat must replace such a block. The slot lacks this.
+    package var leastOrderCounter: UInt64 = 0
 
     package init(
         owner: SlotOwner, session: SessionNumber, boot: UniqueIdentifier, counter: UInt64, terms: UInt64, logIndex: LogIndex,
@@ -100,6 +105,17 @@ package struct Beat: Hashable, Sendable {
     /// The beat as it counts without a valid signature. It is still a sign of life, because its server may only have an older key. But it
     /// claims nothing that fences a server, gives it an order or keeps its agent from starting.
     package var withoutClaims: Beat { Beat(owner: owner, session: session, boot: boot, counter: counter, terms: terms, logIndex: .zero) }
+
+    /// The counter of a beat that the same holder has written in the same boot. Nil for any other content.
+    package func ownCounter(in content: SlotContent) -> UInt64? {
+        guard case .beat(let found) = content, found.owner == owner, found.boot == boot else { return nil }
+        return found.counter
+    }
+
+    /// The counter of an order block that has this beat or an earlier one of its holder. 0 for any other block.
+    package func counter(ofOrderBlock block: ArraySlice<UInt8>) -> UInt64 {
+        ownCounter(in: SlotContent(block: block)).flatMap { $0 <= counter ? $0 : nil } ?? 0
+    }
 
     package var block: [UInt8] {
         SlotLayout.block(kind: .beat) {

@@ -70,6 +70,9 @@ struct WordReader {
 
     init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
 
+    /// Whether the bytes end here, as those of an earlier release may.
+    var isAtEnd: Bool { rest.isEmpty }
+
     mutating func word() -> UInt64 {
         guard rest.count >= 8 else { return refuse(0) }
         defer { rest = rest.dropFirst(8) }
