@@ -103,6 +103,10 @@ final class LeaseScene {
     private(set) var now = MonotonicInstant(nanoseconds: 1_000_000_000)
     var slots = [SlotContent](repeating: .empty, count: PoolLimits.servers)
     var orders: [Int: SlotOrder] = [:]
+    /// The inode of the slots.
+    var file: UInt64 = 1
+    /// The identity that a storage job finds.
+    private var preparedIdentity = LeaseScene.repository.identity
     /// Decides whether a message arrives.
     var passes: (_ message: PeerMessage, _ from: ServerID, _ to: ServerID) -> Bool = { _, _, _ in true }
     var latency = Duration.zero
@@ -115,12 +119,14 @@ final class LeaseScene {
     private var nextClient: UInt64 = 0
 
     /// A pool whose servers all have confirmed their holders. A witness is the last server, and has no holder and no repository.
-    init(servers count: Int = 3, withSlots: Bool = true, hasWitness: Bool = false, raft: RaftSettings = LeaseScene.calmRaft) throws {
+    init(
+        servers count: Int = 3, withSlots: Bool = true, hasWitness: Bool = false, raft: RaftSettings = LeaseScene.calmRaft, format: Int = 1
+    ) throws {
         servers = (1...count).map(LeaseServer.init)
         servers[count - 1].isWitness = hasWitness
         var settings = AgentSettings()
         settings.raft = raft
-        let (disk, coder) = (try Self.disk(of: servers, withSlots: withSlots), AgentScene.Coding())
+        let (disk, coder) = (try Self.disk(of: servers, withSlots: withSlots), AgentScene.Coding(newestFormat: format))
         let stored = StoredPool(disk, decoder: coder, entriesInMemory: raft.entriesInMemory)
         for server in servers {
             if !server.isWitness { server.holder = LeaseHolder(boot: server.boot) }
@@ -203,23 +209,42 @@ final class LeaseScene {
 
     // MARK: Actions
 
-    func submit(_ command: PoolCommand) throws {
+    func submit(_ command: PoolCommand, by principal: Principal = AgentScene.admin) throws {
         nextClient += 1
-        step(.submit(ClientRequestID(nextClient), command, principal: AgentScene.admin, reason: "", idempotency: nil), on: try master())
+        step(.submit(ClientRequestID(nextClient), command, principal: principal, reason: "", idempotency: nil), on: try master())
         settle()
+    }
+
+    /// Adds a second repository that all servers see.
+    func addRepository(at location: String) throws -> RepositoryPlace {
+        let place = RepositoryPlace(kind: .folder, location: location, identity: UniqueIdentifier(high: 6, low: 7))
+        preparedIdentity = place.identity
+        try submit(.addRepository(RepositoryDefinition(name: try #require(RepositoryName("second")), place: place)))
+        show([Self.repository, place])
+        elapse(.seconds(2))
+        return place
+    }
+
+    /// Lets all servers find just these repositories.
+    func show(_ places: [RepositoryPlace]) {
+        let sightings = places.map {
+            RepositorySighting(identity: $0.identity, capacity: Mebibytes(100_000), free: Mebibytes(50_000), canClone: true)
+        }
+        for server in servers where !server.isWitness { step(.factsRead(AgentScene.facts.seeing(sightings)), on: server) }
     }
 
     /// Creates a machine with a disk in the repository, and starts it on this server. Later it may run on any.
     @discardableResult
     func start(
         on server: LeaseServer, _ protection: ProtectionWish = .auto, hasDisk: Bool = true, access: DiskAccess = .write,
-        waiting: Bool = true
+        waiting: Bool = true, in place: RepositoryPlace = LeaseScene.repository
     ) throws
         -> VirtualMachineID
     {
         let name = try #require(VirtualMachineName("vm\(nextClient)"))
         let needs = MachineRequirements(
-            domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1, disks: hasDisk ? [MachineDisk("/OVS/\(name).img", access)] : [])
+            domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1,
+            disks: hasDisk ? [MachineDisk("\(place.location)/\(name).img", access)] : [])
         try submit(
             .createMachine(
                 MachineDefinition(
@@ -293,7 +318,7 @@ final class LeaseScene {
             case .send(let message, let peer): send(message, from: server, to: servers[Int(peer.number) - 1])
             case .listDomains(let number): give(.domainsListed(server.listing, number: number))
             case .perform(let id, let operation): give(.operationEnded(id, server.perform(operation)))
-            case .performStorage(let attempt, _): give(.storageEnded(attempt, .done(StorageFindings(identity: Self.repository.identity))))
+            case .performStorage(let attempt, _): give(.storageEnded(attempt, .done(StorageFindings(identity: preparedIdentity))))
             case .tellHolder(let command):
                 if case .answer = command.kind { server.renewedAt = now }
                 ready.append { self.hold(.command(command), on: server) }
@@ -325,7 +350,7 @@ final class LeaseScene {
 
     private func result(of beat: Beat, in slot: Int, on server: LeaseServer) -> BeatResult {
         guard server.writesSlots else { return .failed }
-        return .written(SlotFindings(of: beat, file: 1, former: slots[slot], orderMark: orders[slot]?.serial ?? 0, order: orders[slot]))
+        return .written(SlotFindings(of: beat, file: file, former: slots[slot], orderMark: orders[slot]?.serial ?? 0, order: orders[slot]))
     }
 
     func hold(_ input: HolderInput, on server: LeaseServer) {

@@ -13,9 +13,10 @@ final class ProtectedScene {
     var leases: SimulatedLeases { pool.leases }
     var everybody: [ServerID] { pool.serversInOrder.map(\.id) }
 
-    init(servers: Int = 3, _ profile: LeaseProfile = .normal, seed: UInt64 = 1) throws {
+    init(servers: Int = 3, _ profile: LeaseProfile = .normal, seed: UInt64 = 1, variesStorage: Bool = false) throws {
         var settings = SimulationSettings(seed: seed, servers: servers, seconds: 1, faults: .none)
         settings.workload.requestMilliseconds = 0
+        if variesStorage { settings.workload.variesStorage = true }
         settings.starts = StartLimits()
         settings.protection = .on
         settings.leaseMilliseconds = profile.milliseconds

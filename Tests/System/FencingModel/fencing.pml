@@ -19,9 +19,12 @@
  *  14 the master reads the slot before it writes its intent     15 a late write or an erasure restores the order block
  *  16 the server notes the order block without a lease          17 a late beat overwrites the appeal
  *  18 the server trusts a copy                                  19 the bar is lifted for the appeal
+ * `spin -DAPPEAL -DREPLAY -DD=1 -DR=1 -a`: an older order block comes back, at any time and again. There must fail:
+ *  25 the server notes an order block with an older counter
  * `spin -DCOPY -DD=1 -DR=1 -a` has the check of new slots. There must fail:
  *  21 the master's answer replaces the check                    22 a mismatch in the log replaces the check
  *  23 a master fences by unchecked slots                        24 the check needs no beat of the server itself
+ *  26 a master fences a server that has not written to the copy of all others     27 the next master does not know of that copy
  * `spin -DCALM=N -a`, 1 to 6: nothing stalls, but there are outages; the machine must survive them (last part of this file).
  *   There must fail: CALM=1 with BREAK=11 (no slots), CALM=3 with 12 (destroy instead of freeze) and 13 (no bar), CALM=6 with 20 (no appeal).
  * `spin -DWATCHDOG -DD=4 -DR=1 -a`: the bound R itself. There BREAK=1 to 4 must fail. */
@@ -30,6 +33,9 @@
 #endif
 #ifndef APPEAL
 #define APPEAL 0
+#endif
+#ifndef REPLAY
+#define REPLAY 0
 #endif
 #ifndef COPY
 #define COPY 0
@@ -89,6 +95,7 @@ byte slip;                                 /* ticks until the server's clock may
 /* the storage */
 bool fresh, order, ended;                  /* a beat that the others have not read; "end your session"; "I have" */
 bool changed;                              /* the order block differs from what the server has noted */
+bool older, notedOlder;                    /* the order block has an older counter; the server has noted that block */
 
 /* the others */
 bool intent;                               /* after T, the master has written its intent to fence */
@@ -129,13 +136,14 @@ inline lose()   { request = 0; requestAge = 0 }
 
 /* the lease by the storage: write a beat, then look for an order */
 inline write()  { if :: machine == RUNS && beat == 0 && BREAK != 11 -> beat = 1 :: else fi }
-inline land()   { if :: beat == 1 -> beat = 2; fresh = fresh || !copied :: else fi }
+inline land()   { if :: beat == 1 -> beat = 2; fresh = fresh || !copied; older = false :: else fi }
 inline read()   { if :: beat == 2 ->
                         if :: order -> given = true; machine = FROZEN
                            :: !order && !copied && (machine == RUNS && lease || BREAK == 6) && D - beatAge > slot ->
                               slot = D - beatAge; machine = RUNS; barred = false
                            :: else fi;
-                        if :: !copied && (lease || BREAK == 16) -> changed = false :: else fi;
+                        if :: !copied && (lease || BREAK == 16) -> notedOlder = older && BREAK == 25; changed = older && !notedOlder
+                           :: else fi;
                         beat = 0; beatAge = 0
                   :: else fi }
 inline report() { if :: given && safe -> ended = true :: else fi }
@@ -150,6 +158,7 @@ inline decide() { if :: appeal == 2 ->
                         appeal = 0; appealAge = 0
                   :: else fi }
 inline spoil()  { changed = BREAK != 15 }                   /* a late write of any master, or an erasure */
+inline replay() { older = true; changed = !notedOlder }
 inline resend() { fresh = fresh && !(BREAK == 17 && appeal == 2) }   /* Domain-0 sends an old beat again */
 
 /* the end of the lease: pause the machine, and keep its unfinished writes from the storage */
@@ -174,6 +183,7 @@ inline elect()  { sinceAnswer = (BREAK == 8 -> T : 0); quiet = false; intent = f
 
 #if COPY
 /* The server or another master mounts a copy of the slots. Most servers stay on the original, and may lack it at any time.
+ * Or all others go over to a copy, or the storage loses its last writes.
  * Requests, beats and commits take no time here, and no write hangs.
  *
  * The model assumes that a master knows of its copy before it fences by it. Its holder needs a beat for that, and an earlier one on the
@@ -186,10 +196,12 @@ bool mismatch, applied;                    /* `otherStorage` in the log; in the 
 bool missing, reported, elsewhere;         /* the master's slots lack the last beat; a request has named it; a read has missed it */
 bool recent;                               /* the master has found a new beat in this tick */
 bool astray;                               /* another master reads a copy: `SlotWatch.isDoubted` */
+bool moved;                                /* all others use a copy, and the server is still on the original */
+bool behind;                               /* the server has written no beat to their copy: `SlotHistory` */
 #define sameFile (copied == wroteCopy && !another)
 
 inline visit() {
-  if :: copied || astray -> missing = true :: else -> fresh = true; missing = false; reported = false fi
+  if :: copied || astray || moved -> missing = true :: else -> fresh = true; missing = false; reported = false; behind = false fi
 }
 inline renew() {
   /* The stamp makes each earlier check void. */
@@ -199,8 +211,9 @@ inline renew() {
 }
 inline watch() {
   recent = recent || fresh; elsewhere = reported;
-  if :: sinceAnswer == T && sinceBeat == T && !mismatch && !wroteCopy && !astray -> changed = true :: else fi;   /* the intent */
-  look(); quiet = quiet && !mismatch
+  if :: sinceAnswer == T && sinceBeat == T && !mismatch && !wroteCopy && !astray && !moved -> changed = true   /* the intent */
+     :: else fi;
+  look(); quiet = quiet && !mismatch && !behind
 }
 
 active proctype pool() {
@@ -216,8 +229,10 @@ active proctype pool() {
        :: true -> copied = true; another = true
        :: copied -> copied = false; another = false
        :: wroteCopy -> copied = true
+       :: moved -> moved = false; copied = false; wroteCopy = true                           /* it follows the others */
+       :: !moved && !copied && !wroteCopy -> another = true; fresh = true                    /* the last beats are lost, and not missed */
        /* the server's agent */
-       :: replaced && !copied && (!wroteCopy || BREAK == 24) -> passed = true
+       :: replaced && !copied && !moved && (!wroteCopy || BREAK == 24) -> passed = true
        :: true -> applied = mismatch
        :: replaced && (passed || applied && BREAK == 22) -> trusting = true; passed = false
        :: trusting -> trusting = false; replaced = false
@@ -225,12 +240,13 @@ active proctype pool() {
        /* the master */
        :: !leads -> watch()
        :: !leads && !astray -> astray = true
+       :: astray -> astray = false; moved = true; behind = BREAK != 26; quiet = false        /* its check passes on the copy */
        :: (leads -> copied : elsewhere) -> mismatch = true
        :: leads || recent && !elsewhere -> mismatch = false         /* also by an old beat, or by a helper's read */
-       :: !leads && !mismatch && !elsewhere && (!astray || BREAK == 23) -> fence(); commit()
+       :: !leads && !mismatch && !elsewhere && !behind && (!astray || BREAK == 23) -> fence(); commit()
        :: !fenced ->                                                  /* the new master may have had no request, and no read for long */
             elect(); sinceBeat = 0; reported = false; elsewhere = false; recent = false; astray = false;
-            missing = wroteCopy;
+            missing = wroteCopy; behind = behind && BREAK != 27;
             if :: leads = true :: leads = false fi;
             if :: fresh = true :: fresh = false fi
        fi;
@@ -251,6 +267,7 @@ active proctype pool() {
        :: true -> report() :: true -> look()   :: !APPEAL -> command() :: true -> fence() :: true -> commit() :: !fenced -> elect()
        :: APPEAL -> plead()  :: APPEAL -> lodge()  :: APPEAL -> decide() :: APPEAL -> intend()
        :: APPEAL -> spoil()  :: APPEAL -> resend() :: APPEAL && beat == 0 && appeal == 0 -> copied = true
+       :: REPLAY -> replay()
        fi;
        assert(!(machine == RUNS && fenced))
      }

@@ -163,7 +163,7 @@ struct FenceJudge: Sendable {
         -> Bool
     {
         guard isWritten(slots.content(of: server.lease.slot), by: server, own), !slots.elsewhere.contains(server.id),
-            server.lease.renewal != .otherStorage
+            server.lease.renewal != .otherStorage, slots.history.leftBehindSince(server.lease.slot) == nil
         else { return false }
         // The server would never see an intent in the master's copy.
         return !slots.isDoubted && !slots.mayBeCopy(beside: state.activeServers.filter { $0.id != own.server }, at: now)
@@ -198,8 +198,9 @@ struct FenceJudge: Sendable {
             // A second election must not end the delay, so the last beat counts too.
             let lastBeat = slots.lastPossibleBeat(in: server.lease.slot)
             let signs = [since, watch.wasAnswered ? since : lastBeat ?? since]
-            guard now - since >= Self.silence, let end = signs.compactMap({ faults.end(explaining: $0, lease: terms.timing.lease) }).max()
-            else { continue }
+            guard now - since >= Self.silence else { continue }
+            let relevant: CommonFaults = faults.without(pauseOf: terms.slots, causedAt: slots.requestedAt[server.id])
+            guard let end = signs.compactMap({ relevant.end(explaining: $0, lease: terms.timing.lease) }).max() else { continue }
             if watch.delay?.silence != since { delayed.append(server.id) }
             watches[server.id]?.delay = (since, max(end + CommonFaults.patience, watch.delay?.end ?? end))
         }

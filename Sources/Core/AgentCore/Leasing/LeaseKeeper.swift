@@ -178,7 +178,10 @@ struct LeaseKeeper: Sendable {
             slots.check = nil
             return
         }
-        slots.check = slots.check ?? SlotCheck(by: pass.identity.server, among: state.activeServers, stamp: status.stamp, at: pass.now)
+        if slots.check?.counts(state.activeServers) != true {
+            slots.check = SlotCheck(by: pass.identity.server, among: state.activeServers, stamp: status.stamp, at: pass.now)
+        }
+        slots.check?.isOfCopy = status.hasNewSlots && !status.hasSameSlotFile
     }
 
     /// The orders for the servers that must give up their machines, or have lost them. A former master may overwrite an order, so the

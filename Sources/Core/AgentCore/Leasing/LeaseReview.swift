@@ -71,6 +71,11 @@ struct LeaseReview: Sendable {
         guard state.leaseTerms?.slots != nil else { return false }
         let writers = server.id == own ? state.activeServers.filter { $0.id != own } : [server]
         if server.lease.renewal == .otherStorage, !slots.showsBeat(ofAny: writers, at: now) { return true }
+        if let since: MonotonicInstant = slots.history.leftBehindSince(server.lease.slot), now - since >= Self.recent,
+            !state.protectedMachines(on: server.id).isEmpty
+        {
+            return true
+        }
         return server.id == own ? slots.mayBeCopy(beside: writers, at: now) : slots.elsewhere.contains(server.id)
     }
 

@@ -49,6 +49,9 @@ struct SlotWatch: Sendable {
     private var reports: [ServerID: (request: LeaseRequest, at: MonotonicInstant)] = [:]
     /// The servers that have reported a beat which a later read did not find. They or this server have a copy of the slots.
     private(set) var elsewhere: Set<ServerID> = []
+    /// The arrival of each server's last request, also of one without a new beat.
+    private(set) var requestedAt: [ServerID: MonotonicInstant] = [:]
+    private(set) var history: SlotHistory = SlotHistory()
     /// Nil unless this server has a reason to doubt its slots.
     var check: SlotCheck?
     private var lastAttempt: MonotonicInstant?
@@ -74,6 +77,7 @@ struct SlotWatch: Sendable {
         var fresh = SlotWatch(firstNumber: nextNumber)
         fresh.terms = terms
         fresh.reports = reports
+        fresh.requestedAt = requestedAt
         self = fresh
     }
 
@@ -134,9 +138,11 @@ struct SlotWatch: Sendable {
         hasFailed = contents == nil
         guard let contents else { return }
         note(contents, after: read.orders, began: read.began, at: now)
+        let wasDoubted: Bool = isDoubted
         check?.take(contents, readSince: read.began)
+        if wasDoubted, let check, check.hasPassed, check.isOfCopy { history.adoptCopy(contents, writers: check.writers, at: now) }
         guard let errand = read.errand, !isDoubted else { return }
-        effects.append(.send(.lease(.slotsRead(number: errand.number, contents)), to: errand.master))
+        effects.append(.send(.lease(.slotsRead(number: errand.number, history.provable(contents))), to: errand.master))
     }
 
     /// Takes a helper's read. It lies between this server's request and now.
@@ -149,6 +155,7 @@ struct SlotWatch: Sendable {
 
     /// Takes the last beat that a server names in its request. A late request cannot take a newer beat back.
     mutating func reported(_ request: LeaseRequest, by server: ServerID, at now: MonotonicInstant) {
+        requestedAt[server] = now
         guard request.lastBeat > 0, request.terms == terms?.digest else { return }
         if let known = reports[server]?.request, known.boot == request.boot, known.lastBeat >= request.lastBeat { return }
         reports[server] = (request, now)
@@ -163,13 +170,14 @@ struct SlotWatch: Sendable {
         }
         if firstReadEnd == nil { firstReadEnd = now }
         lastReadEnd = now
+        history.take(contents)
         for placed in orders where placed.order.isIntent { intents[placed.slot] = max(intents[placed.slot] ?? began, began) }
         for case .beat(let beat) in contents {
             let server = beat.owner.server
             guard let report = reports[server] else { continue }
             if beat.boot != report.request.boot || beat.counter >= report.request.lastBeat {
                 elsewhere.remove(server)
-            } else if report.at < began {
+            } else if report.at < began, !history.hasLost(beat: report.request.lastBeat, beside: beat) {
                 elsewhere.insert(server)
             }
         }

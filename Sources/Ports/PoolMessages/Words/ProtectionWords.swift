@@ -86,8 +86,8 @@ enum ProtectionWords {
         """,
         .restartNeedsBeat: """
         The protected machines of server {server} do not start elsewhere, because the master finds no beat of that server in {path}. The \
-        slots were deleted, or cannot be read. => Boot the server. Or switch it off, and [run `ovm server declare-dead {server}`|choose \
-        “Declare dead”].{@server-declare-dead {server}}
+        slots were deleted or replaced, have lost writes, or cannot be read. => Boot the server. Or switch it off, and [run `ovm server \
+        declare-dead {server}`|choose “Declare dead”].{@server-declare-dead {server}}
         """,
         .restartNeedsConfirmation: """
         Server {server} fell silent before it confirmed the protection of virtual machines, for example after a change of the lease. \
