@@ -5,6 +5,8 @@ import PoolStateMachine
 struct StorageLoss: Sendable {
     /// The time without the repository after which the master acts.
     private static let patience: Duration = .seconds(60)
+    /// The further time for which machines that cannot leave hold up the order. The repository may return meanwhile.
+    private static let grace: Duration = .seconds(120)
     /// A forced stop that takes longer waits for the storage.
     private static let stopTimeout: Duration = .seconds(30)
     /// The time after which a migration is tried again.
@@ -30,20 +32,27 @@ struct StorageLoss: Sendable {
         }
         let stranded = state.machinesToRescue(on: server, from: lost)
         guard let first = stranded.first else { return [] }
-        guard !hangs else { return fence(server, for: stranded, state, at: now) }
+        guard !hangs else { return fence(server, for: stranded, from: lost, state, at: now) }
         leaving = (first, now)
         return [.stopMachine(first, force: true)]
     }
 
-    /// Migrates all other machines away, and then orders the server to give up. A machine that cannot leave prevents that.
-    private mutating func fence(_ server: Server, for stranded: [VirtualMachineID], _ state: PoolState, at now: MonotonicInstant)
-        -> [PoolCommand]
-    {
+    /// Migrates all other machines away, and then orders the server to give up. A machine that cannot leave prevents that, unless
+    /// it must give way.
+    private mutating func fence(
+        _ server: Server, for stranded: [VirtualMachineID], from lost: [RepositoryPlace], _ state: PoolState, at now: MonotonicInstant
+    ) -> [PoolCommand] {
         let others = state.machines(on: server.id).filter { !stranded.contains($0) }.compactMap { state.machines[$0] }
-        guard !others.isEmpty else { return [.lease(server: server.id, session: server.session, .ordered(.storageLost))] }
-        migratedAt = migratedAt.filter { now - $0.value < Self.migrationRetry }
-        let free = max(0, Self.migrationsAtOnce - others.count { $0.migration != nil })
-        let next = others.filter { $0.status == .running && migratedAt[$0.id] == nil }.prefix(free).map(\.id)
+        let isLastCall: Bool = now - since >= Self.patience + Self.grace && others.allSatisfy { state.givesWay($0, to: stranded, on: lost) }
+        if !isLastCall { migratedAt = migratedAt.filter { now - $0.value < Self.migrationRetry } }
+        // The migration of a machine whose disks hang may never end.
+        let awaited: [VirtualMachine] = others.filter { !isLastCall || !lost.contains(where: $0.writes) }
+        let underWay: Int = awaited.count { $0.migration != nil }
+        let untried: [VirtualMachineID] = awaited.filter { $0.status == .running && migratedAt[$0.id] == nil }.map(\.id)
+        if others.isEmpty || isLastCall && underWay == 0 && untried.isEmpty {
+            return [.lease(server: server.id, session: server.session, .ordered(.storageLost))]
+        }
+        let next: ArraySlice<VirtualMachineID> = untried.prefix(max(0, Self.migrationsAtOnce - underWay))
         for machine in next { migratedAt[machine] = now }
         return next.map { .migrateMachine($0, MigrationRequest()) }
     }

@@ -38,6 +38,16 @@ extension PoolState {
         return rescued
     }
 
+    /// Whether the pool may end a machine that cannot leave its server, to free the stranded ones from these repositories.
+    ///
+    /// A machine that writes there hangs too. And a user must not keep the machines of other groups down, by a pause or a pin.
+    package func givesWay(_ machine: VirtualMachine, to stranded: [VirtualMachineID], on lost: [RepositoryPlace]) -> Bool {
+        if lost.contains(where: machine.writes) { return true }
+        guard let owner: Account = machine.owner.flatMap({ accounts[$0] }), owner.role < .manager else { return false }
+        let own: Visibility = .some(account: owner.id, groups: machine.group.map { [$0] } ?? [])
+        return stranded.compactMap { machines[$0] }.contains { !own.sees($0) }
+    }
+
     /// The facts of the machine's own server no longer show which of its disks are shared. Those of another server do.
     private func restart(of machine: VirtualMachine, from lost: [RepositoryPlace]) -> AwaitedStart {
         let other = activeServers.first { server in lost.allSatisfy { server.sees($0.identity) } }
@@ -65,7 +75,7 @@ extension Server {
 
 extension VirtualMachine {
     /// A CD does not count: the guest works without it.
-    fileprivate func writes(to place: RepositoryPlace) -> Bool {
+    package func writes(to place: RepositoryPlace) -> Bool {
         requirements.disks.contains { $0.access.isWritten && place.encloses($0.path) }
     }
 }
