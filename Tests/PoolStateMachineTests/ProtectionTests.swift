@@ -312,7 +312,7 @@ struct ProtectionTests {
         #expect((scene.state.storageJobs[task]?.server != server) == isConfirmed)
     }
 
-    @Test("the slots follow the writable disks, but only while all servers can confirm that")
+    @Test("the slots follow the writable disks, but not while a silent server has protected machines")
     func movesSlots() throws {
         var scene = try PoolScene.protected()
         let second = try StorageScene.repository("disks", at: "/disks")
@@ -326,7 +326,8 @@ struct ProtectionTests {
         }
         let master = Principal.master(PoolScene.one)
         expectRefused(scene.apply(SlotCensus.move, by: master), .notAllowed)
-        scene.apply(.createMachine(try PoolScene.definition(disks: [MachineDisk("/disks/a.img"), MachineDisk("/repo/a.iso", .read)])))
+        let disks = [MachineDisk("/disks/a.img"), MachineDisk("/repo/a.iso", .read)]
+        scene.apply(.createMachine(try PoolScene.definition(preferred: [Self.beta], disks: disks)))
         try scene.start(VirtualMachineID(1))
 
         scene.reach(Self.beta, false)

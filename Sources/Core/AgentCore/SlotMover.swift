@@ -3,7 +3,7 @@ import PoolStateMachine
 
 /// Tells the master when the automatic slots should follow the disks. It counts one server each second, so a step stays short.
 struct SlotMover: Sendable {
-    /// The time for which a place must stay the better one.
+    /// The time for which a place must stay the better one, if the present one has disks.
     private static let hold = Duration.seconds(30)
 
     private var census = SlotCensus()
@@ -26,6 +26,6 @@ struct SlotMover: Sendable {
         census = SlotCensus()
         uncounted = state.activeServers.map(\.id)
         if place != wanted?.place { wanted = place.map { ($0, now) } }
-        return wanted.map { now - $0.since >= Self.hold } ?? false
+        return wanted.map { now - $0.since >= Self.hold || SlotCensus.areSlotsWithoutDisks(in: state) } ?? false
     }
 }
