@@ -104,6 +104,11 @@ def storage_hangs(server):
 
 
 @condition
+def main_hangs(server):
+    yield from flag(server, f"{server.records}/hang-main")
+
+
+@condition
 def disk_slow(server):
     yield from flag(server, f"{server.records}/slow")
 

@@ -4,7 +4,7 @@ This module takes the place of the hardware and of systemd. All times are CLOCK_
 """
 import collections, contextlib, http.client, json, os, shutil, signal, socket, ssl, subprocess, sys, tempfile, threading, time
 
-NAMES = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot", "golf"]
+NAMES = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot", "golf", "hotel"]
 # The length of a lease, and the time after which a silent server is fenced, in seconds.
 PROFILES = {"fast": (3, 7), "normal": (10, 14)}
 PEER_PORT, API_PORT = 8899, 4443
@@ -67,6 +67,8 @@ class Server:
         self.processes, self.held, self.boots, self.lock = {}, set(), 0, threading.RLock()
         self.enter = ["nsenter", f"--net=/run/netns/{self.name}"]
         self.is_cut = False
+        # After `ovm pool recover`, the clients stay away from the other servers. These are no part of the pool until they join again.
+        self.is_left_out = False
         self.program = site.program
         os.mkdir(self.data)
         os.mkdir(self.records)
@@ -85,9 +87,13 @@ class Server:
     def others(self):
         return [other for other in self.site.servers if other is not self]
 
-    def set_up(self, *verb, text=None):
+    def enrol(self, *verb, text=None):
+        """Fills the data directory, by `ovm pool bootstrap` or `ovm pool join`."""
         self.inside(self.site.program, "pool", *verb, "--server-name", self.name, "--address", f"{self.address}:{PEER_PORT}", "--query",
                     f"{self.address}:{API_PORT}", "--data", self.data, "--hypervisor", "simulated", "--no-start", text=text)
+
+    def set_up(self, *verb, text=None):
+        self.enrol(*verb, text=text)
         for folder in (self.records, self.data):
             open(f"{folder}/journal.jsonl", "w").close()
         run("mount", "--bind", f"{self.records}/journal.jsonl", f"{self.data}/journal.jsonl")
@@ -99,6 +105,13 @@ class Server:
         self.mounts.stdout.readline()
         self.enter.append(f"--mount=/proc/{self.mounts.pid}/ns/mnt")
         self.power_on()
+
+    def tear_down(self):
+        self.end(*self.VERBS)
+        self.mounts.communicate()
+        run("umount", "--recursive", "--lazy", self.data)
+        run("ip", "link", "delete", "dev", f"to-{self.name}")
+        run("ip", "netns", "delete", self.name)
 
     def control(self, **action):
         """Acts on the host without the agent (`SimulatedHostControl`)."""
@@ -127,7 +140,7 @@ class Server:
             variables = {"SWIFT_BACKTRACE": "enable=no", "LD_PRELOAD": self.site.library, "SLOW_DISK": f"{self.records}/slow"}
             # Xen does not wait for the storage.
             if kind != "host":
-                variables |= {"SHARES": f"{self.site.shares}/", "SHARES_HANG": f"{self.records}/hang"}
+                variables |= {"SHARES": f"{self.site.shares}/", "SHARES_HANG": f"{self.records}/hang", "MAIN_HANGS": f"{self.records}/hang-main"}
             with open(f"{self.records}/{kind}.log", "a") as log:
                 self.processes[kind] = subprocess.Popen(
                     [*self.enter, self.program, *self.VERBS[kind], "--data", self.data],
@@ -282,10 +295,7 @@ class Site:
     def __exit__(self, kind, *_):
         self.has_ended.set()
         for server in self.servers:
-            server.end(*Server.VERBS)
-            server.mounts.communicate()
-            run("umount", "--recursive", "--lazy", server.data)
-            run("ip", "link", "delete", "dev", f"to-{server.name}")
+            server.tear_down()
         if kind or self.keeps_files:
             print(f"The logs of the servers are in {self.folder}/*.records.", file=sys.stderr)
         else:
@@ -304,6 +314,20 @@ class Site:
         domains = [line | {"event": "host", "server": server.name} for server in self.servers for line in server.journal()]
         return sorted(self.events + domains, key=lambda event: event["at"])
 
+    def follow_authority(self, server):
+        """After the removal of a server, the pool replaces its authority. The server that has joined last knows all new keys."""
+        def is_trusted():
+            self.context.load_verify_locations(f"{server.data}/certificates/authority.pem")
+            for each in self.servers:
+                self.connect(each, timeout=3).close()
+            return self.are_servers_active()
+
+        wait("all servers to have certificates of the new authority", is_trusted)
+        with open(f"{self.folder}/pool.json") as own, open(f"{server.data}/pool.json") as newest:
+            pool = {"pool": json.load(own)["pool"], "token": self.token, "servers": json.load(newest)["servers"]}
+        with open(f"{self.folder}/pool.json", "w") as own:
+            json.dump(pool, own)
+
     def set_profile(self, profile):
         self.ovm("pool", "set", "--ha-lease", profile)
         self.lease, self.fence = PROFILES[profile]
@@ -314,6 +338,8 @@ class Site:
         return run(self.program, *arguments, "--pool", f"{self.folder}/pool.json")
 
     def connect(self, server, timeout):
+        if server.is_left_out:
+            raise ConnectionRefusedError(f"{server.name} was left out of the pool.")
         connection = http.client.HTTPSConnection(server.address, API_PORT, context=self.context, timeout=timeout)
         connection.connect()
         return connection

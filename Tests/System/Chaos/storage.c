@@ -1,7 +1,7 @@
 // A library for LD_PRELOAD that makes storage slow, or lets it hang as a hard NFS mount does.
 //
 // Each sync takes 400 ms longer while the file in SLOW_DISK exists. A call for a file below SHARES waits while the file in SHARES_HANG
-// exists. The call then goes on, so a write can arrive late.
+// exists. The call then goes on, so a write can arrive late. The file in MAIN_HANGS does the same for the share `main` alone.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -26,7 +26,7 @@ static int is_on(const char *variable) {
 }
 
 static void await_share(int file, const char *path) {
-    if (!is_on("SHARES_HANG")) return;
+    if (!is_on("SHARES_HANG") && !is_on("MAIN_HANGS")) return;
     char link[32], target[PATH_MAX] = "";
     if (path[0] != '/') {
         snprintf(link, sizeof link, "/proc/self/fd/%d", file);
@@ -34,7 +34,9 @@ static void await_share(int file, const char *path) {
         path = target;
     }
     const char *shares = getenv("SHARES");
-    while (strncmp(path, shares, strlen(shares)) == 0 && is_on("SHARES_HANG")) usleep(20000);
+    if (strncmp(path, shares, strlen(shares)) != 0) return;
+    int is_main = strncmp(path + strlen(shares), "main", 4) == 0;
+    while (is_on("SHARES_HANG") || (is_main && is_on("MAIN_HANGS"))) usleep(20000);
 }
 
 static void await_sync(int file) {

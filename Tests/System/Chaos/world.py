@@ -15,7 +15,7 @@ SHORTEST_COMMON = 5 * SECOND
 SILENT = ("power-off", "network-cut", "agent-killed", "agent-ended", "agent-stopped")
 DOUBTFUL = ("stalled", "deaf", "mute", "link-cut", "disk-slow", "disk-full", "old-directory")
 WITHOUT_AGENT = ("agent-killed", "agent-ended", "agent-stopped")
-WITHOUT_SLOTS = ("power-off", "slots-cut", "storage-hangs", "main-lost")
+WITHOUT_SLOTS = ("power-off", "slots-cut", "storage-hangs", "main-lost", "main-hangs")
 
 
 def spans(ticks):
