@@ -140,7 +140,8 @@ class Server:
             variables = {"SWIFT_BACKTRACE": "enable=no", "LD_PRELOAD": self.site.library, "SLOW_DISK": f"{self.records}/slow"}
             # Xen does not wait for the storage.
             if kind != "host":
-                variables |= {"SHARES": f"{self.site.shares}/", "SHARES_HANG": f"{self.records}/hang", "MAIN_HANGS": f"{self.records}/hang-main"}
+                variables |= {"SHARES": f"{self.site.shares}/", "SHARES_HANG": f"{self.records}/hang"}
+                variables["MAIN_HANGS"] = f"{self.records}/hang-main"
             with open(f"{self.records}/{kind}.log", "a") as log:
                 self.processes[kind] = subprocess.Popen(
                     [*self.enter, self.program, *self.VERBS[kind], "--data", self.data],
