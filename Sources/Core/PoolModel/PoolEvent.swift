@@ -149,6 +149,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case serverRenamed = "server-renamed"
     /// A server was removed from the pool.
     case serverRemoved = "server-removed"
+    /// A server has got a vote, or has lost it.
+    case serverVote = "server-vote"
     /// The reported facts of a server have changed, or updates were installed on it.
     case serverFacts = "server-facts"
     /// The master no longer reaches a server.

@@ -5,6 +5,8 @@ extension Message {
     package static let agentReconnected = Message(code: "agent-reconnected")
     package static let agentStillAnswers = Message(code: "agent-still-answers")
     package static let agentWasStopped = Message(code: "agent-was-stopped")
+    /// Alert after 60 s: a server was shut down, and machines that could not leave are down with it.
+    package static let alertMachinesOffWithServer = Message(code: "alert-machines-off-with-server")
     package static let baselineLowered = Message(code: "baseline-lowered")
     package static let becameUnreachable = Message(code: "became-unreachable")
     package static let blockedReasonHidden = Message(code: "blocked-reason-hidden")
@@ -15,6 +17,7 @@ extension Message {
     package static let excludedByRecovery = Message(code: "excluded-by-recovery")
     package static let factsTooLarge = Message(code: "facts-too-large")
     package static let failedChecksInvalid = Message(code: "failed-checks-invalid")
+    package static let guestEndsWithServer = Message(code: "guest-ends-with-server")
     package static let hardwareChanged = Message(code: "hardware-changed")
     package static let hardwareRecorded = Message(code: "hardware-recorded")
     package static let helloOutdated = Message(code: "hello-outdated")
@@ -71,6 +74,7 @@ extension Message {
     package static let tooManyServerDevices = Message(code: "too-many-server-devices")
     package static let unmanagedDomainsInvalid = Message(code: "unmanaged-domains-invalid")
     package static let vendorsDiffer = Message(code: "vendors-differ")
+    package static let voteChanged = Message(code: "vote-changed")
     package static let wasPoweredOff = Message(code: "was-powered-off")
     package static let wasRemovedFromPool = Message(code: "was-removed-from-pool")
 }

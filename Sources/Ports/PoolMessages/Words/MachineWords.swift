@@ -19,6 +19,10 @@ enum MachineWords {
         .addressUsedTwice:
             "Two interfaces have the MAC address {address}. => Remove `mac=` from the interface. The pool then gives it a free address.",
         .agentRestarted: "The agent of server {server} was restarted. The virtual machine kept running.",
+        .alertOutsidePreferredServers: """
+        {count>1?{count} machines run on servers that they do not prefer|A machine runs on a server that it does not prefer}: {vms}. => \
+        Migrate {count>1?each|the} machine, or change its preferred servers.[ `ovm vm migrate {vm}` chooses a preferred server.]
+        """,
         .assumedToRun: "Server {server} does not respond, so the pool assumes that the machine still runs there. {remedy}",
         .automaticStartHangs: """
         The automatic start on server {server} takes too long. The pool can choose another server only after this start has ended. => \
@@ -74,6 +78,9 @@ enum MachineWords {
         .consoleOpened: """
         {kind=thumbnail?A thumbnail of the screen of virtual machine {vm} on server {server} was taken|The {kind:console} of virtual \
         machine {vm} on server {server} was opened}.
+        """,
+        .copyGaveWayToRestart: """
+        The copy was given up, so that virtual machine {vm} can start again at once. => Delete what is left of the copy, and try again.
         """,
         .coreDumped: "The memory of virtual machine {vm} was dumped to {path} on server {server}.",
         .coreNotDumped: "The memory of virtual machine {vm} could not be dumped on server {server}. {cause}",
@@ -138,6 +145,26 @@ enum MachineWords {
         .guestWokeUp: "The guest woke up unexpectedly after its memory was saved.",
         .hiddenRule: "a placement rule",
         .hypervisorSilent: "After {seconds} s, the hypervisor still has not answered {operation:request}.",
+        .mediumEjectedForRestart: """
+        Virtual machine {vm} starts without the ISO file {volume}, because no server reaches repository {repository}. Its drive is now \
+        empty. => Insert the ISO file again when the repository is back.
+        """,
+        .preferredServersShrank: """
+        Server {server} was removed, and {left>1?virtual machine {vm} may now run only on {left:and}|{left?virtual machine {vm} may now \
+        run only on {left}. No other server will take it after a failure|virtual machine {vm} has no preferred server left on which it \
+        could start}}. => Change the preferred servers if the machine needs more[: `ovm vm set {vm} --preferred SERVER,SERVER`].
+        """,
+        .restartsOnPreferredServer: """
+        Virtual machine {vm} will restart on server {server}, because {source} is not one of its preferred servers.
+        """,
+        .runsOutsidePreferredServers: """
+        Virtual machine {vm} still runs on server {server}, which is not one of its preferred servers. It moves with its next reboot, if \
+        one of them can take it. => Migrate the machine to move it now[: `ovm vm migrate {vm}`].
+        """,
+        .spareServerUnready: """
+        No other server could take the machine now, so it would wait after a failure. {reason} => Make room on another server, or bring \
+        one back.[ `ovm pool capacity` shows what fits.]
+        """,
         .unmanagedInstance: "another instance of it is running outside the pool's control (domain {domain} on server {server})",
         .localDisk: "the local disk of server {server}",
         .machineAlreadyInState: "Virtual machine {vm} is already {status:state}. => No action is needed.",

@@ -74,8 +74,8 @@ enum MaintenanceWords {
         """,
         .rebootNeedsEmptyServer: """
         {count>1?{count} virtual machines|1 virtual machine} cannot leave server {server} ({vms}{count>10?, ...}). => {restartable?Allow \
-        the pool to shut such machines down and to start them again[: `ovm pool reboot --shut-down`]|Stop such machines first. The pool \
-        itself shuts down no machine that is paused, or whose server is in maintenance}.[ `ovm pool reboot --dry-run` shows \
+        the pool to shut such machines down, and to start those again that ran[: `ovm pool reboot --shut-down`]|Stop such machines first. \
+        The pool itself shuts down no running machine that could not start again, or whose server is in maintenance}.[ `ovm pool reboot --dry-run` shows \
         each cause.]
         """,
         .rebootProgress: "Server {number} of {count}: {stage}",

@@ -14,6 +14,11 @@ enum ServerWords {
         off, then try again in 10 seconds. [To see why the pool cannot use it, run `ovm server show {server}`.]{@server-show {server}}
         """,
         .agentWasStopped: "The agent of server {server} was stopped. The server's virtual machines keep running.",
+        .alertMachinesOffWithServer: """
+        {count>1?{count} machines are|A machine is} down, because server {server} was shut down: {vms}. => Switch the server on again. If \
+        it stays off, [run `ovm server declare-dead {server}`|choose “Declare dead”], so that other servers may start \
+        {count>1?them|it}.{@server-show {server}}
+        """,
         .baselineLowered: """
         Server {server} lowers the CPU baseline of the pool. From their next start on, virtual machines with the baseline lack \
         {features}{rest? and {rest} more features}.
@@ -40,6 +45,11 @@ enum ServerWords {
         Use fewer or shorter names on the server.
         """,
         .failedChecksInvalid: "The server reports too many failed checks, or one with an invalid code. => Report this as a bug in ovm.",
+        .guestEndsWithServer: """
+        Server {server} is shutting down, and the guest with it. The pool will not start the virtual machine on another server. => Switch \
+        the server on again. If it stays off, [run `ovm server declare-dead {server}`|choose “Declare dead”].{@server-declare-dead \
+        {server}}
+        """,
         .hardwareChanged: """
         This computer is not the one that joined the pool as {server}. => Its mainboard has {found?the UUID {found}|no UUID}, but the pool \
         expects {hardware?the UUID {hardware}|no UUID}. If this computer runs from a copy of the system disk of {server}, stop the agent \
@@ -167,6 +177,7 @@ enum ServerWords {
         Server {server} has {vendor} CPUs, and the pool also has {other} CPUs. A virtual machine can start on both, but it cannot \
         migrate between them.
         """,
+        .voteChanged: "Server {server} {votes?has got a vote|no longer votes}. The {voters>1?voters are|only voter is} now {voters:and}.",
         .wasPoweredOff: "was powered off or rebooted",
         .wasRemovedFromPool: "was removed from the pool",
     ]

@@ -29,6 +29,10 @@ enum SnapshotWords {
         Virtual machine {vm} {status:predicate}, and a rollback needs a machine that is off. => {status=Suspended?Resume the machine, then \
         stop it[: `ovm vm resume {vm}`].{@vm-resume {vm}}|Stop the machine first[: `ovm vm stop {vm}`].{@vm-stop {vm}}}
         """,
+        .savedMemoryGivenUp: """
+        Virtual machine {vm} was suspended for a snapshot, and no server can resume it. It boots from its disks instead, as after a power \
+        cut.
+        """,
         .snapshotBegan: """
         {target?Virtual machine {vm} is being rolled back to snapshot "{target}". Snapshot "{snapshot}" will keep its present state|Snapshot \
         "{snapshot}" of {vm} is being taken}.
@@ -67,6 +71,10 @@ enum SnapshotWords {
         Virtual machine {vm} has {limit} snapshots, which is the limit. => Delete one first[. `ovm snapshot ls {vm}` lists \
         them].{@snapshot-ls {vm}}
         """,
+        .snapshotLostServer: """
+        The snapshot was given up, because server {server} or its storage no longer answers. => Check the server[ with `ovm server show \
+        {server}`], then try again.
+        """,
         .snapshotMemoryNeedsGuest: """
         Virtual machine {vm} {status:predicate}. A snapshot with memory needs a machine that is running or suspended. => Take the snapshot \
         without memory[: `ovm snapshot create {vm}`].
@@ -92,6 +100,7 @@ enum SnapshotWords {
         Virtual machine {vm} also exists outside the pool's control ({instance}), and may write to its disks there. => Shut that domain \
         down first.
         """,
+        .snapshotResumeWillRepeat: "Virtual machine {vm} is still suspended. The pool will resume it as soon as a server can take it.",
         .snapshotResumesMachine: "The pool is resuming the virtual machine.",
         .snapshotSavesMemory: "The pool is suspending the virtual machine to save its memory.",
         .snapshotTooLateToCancel: """
