@@ -33,9 +33,11 @@ struct DomainDocument: Codable, Sendable {
     let virtualCPUs: Int
     let ownership: OwnershipDocument?
     let hasPassthrough: Bool?
+    let isUnused: Bool?
 
     init(_ report: DomainReport, hasPassthrough: Bool = false) {
         self.hasPassthrough = hasPassthrough ? true : nil
+        isUnused = report.isUnused ? true : nil
         domain = report.domain
         name = report.name
         uuid = report.uuid.description
@@ -59,7 +61,7 @@ struct DomainDocument: Codable, Sendable {
         }
         return DomainReport(
             domain: domain, name: name, uuid: uuid, state: try domainState(), memory: Mebibytes(memory),
-            virtualCPUs: max(0, min(virtualCPUs, 65_536)), ownership: try ownership?.ownership())
+            virtualCPUs: max(0, min(virtualCPUs, 65_536)), ownership: try ownership?.ownership(), hasRun: isUnused != true)
     }
 
     private func domainState() throws(DocumentFault) -> DomainState {

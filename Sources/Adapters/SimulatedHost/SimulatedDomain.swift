@@ -10,7 +10,7 @@ struct SimulatedDomain: Hashable, Sendable {
     var virtualCPUs: Int
     /// The specification, or nil for an unmanaged domain.
     let specification: DomainSpecification?
-    var state: DomainState
+    var state: DomainState { didSet { hasRun = hasRun || oldValue == .running || state == .running } }
     /// Whether the domain is still being built. It shows as paused in the meantime, as on Xen.
     var isBuilding: Bool
     /// The disks by virtual device and the interfaces by MAC address. Each value is the canonical form of the configuration's element.
@@ -30,11 +30,15 @@ struct SimulatedDomain: Hashable, Sendable {
     var features = ProcessorFeatures.unknown
     /// The path of the memory dump.
     var dump: String?
+    /// Whether the state has changed to `running` or from it.
+    var hasRun: Bool = false
 
     var ownership: DomainOwnership? { specification?.ownership }
     var identity: SimulatedDomainIdentity { SimulatedDomainIdentity(number: number, name: name, uuid: uuid, ownership: ownership) }
 
     var report: DomainReport {
-        DomainReport(domain: number, name: name, uuid: uuid, state: state, memory: memory, virtualCPUs: virtualCPUs, ownership: ownership)
+        DomainReport(
+            domain: number, name: name, uuid: uuid, state: state, memory: memory, virtualCPUs: virtualCPUs, ownership: ownership,
+            hasRun: hasRun)
     }
 }

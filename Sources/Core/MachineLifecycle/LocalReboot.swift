@@ -39,11 +39,18 @@ extension VirtualMachine {
             return nextStep(replacing: former, isAllowed: isAllowed, domain, placement, attempts, agent)
         }
         guard let domain, domain.state != .dying else { return nil }
+        // A former run of the agent has built this domain, and has ended before it let the guest boot.
+        let isAbandoned: Bool = domain.isUnused && placement.isStarted && placement.session != agent.session
+        if isAbandoned, placement.domain != .paused { return replace(domain) }
         guard domain.state == .ended(.reboot) else {
             let isUnreported = attempts.localReboot == .done && placement.rebootedDomain != domain.domain
             return isUnreported || placement.end?.reason == .rebootedItself ? .report(.rebooted(domain: domain.domain)) : nil
         }
         guard isAllowed, !agent.isStopping, !isTooSoon(.rebootedItself, attempts, agent) else { return nil }
+        return replace(domain)
+    }
+
+    private func replace(_ domain: DomainReport) -> NextStep {
         var step = NextStep.perform(.destroy(domain: domain.domain))
         step.rebooting = domain.domain
         return step

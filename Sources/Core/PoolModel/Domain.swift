@@ -43,11 +43,14 @@ package struct DomainReport: Hashable, Sendable {
     package let virtualCPUs: Int
     /// Nil for a domain that no pool created.
     package let ownership: DomainOwnership?
+    /// Whether the domain is paused, and has never run since it was built.
+    package let isUnused: Bool
 
     package init(
         domain: UInt32, name: String, uuid: UniqueIdentifier, state: DomainState, memory: Mebibytes, virtualCPUs: Int = 1,
-        ownership: DomainOwnership?
+        ownership: DomainOwnership?, hasRun: Bool = true
     ) {
+        isUnused = state == .paused && !hasRun
         self.domain = domain
         self.name = name
         self.uuid = uuid

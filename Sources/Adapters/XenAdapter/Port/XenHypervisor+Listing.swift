@@ -43,7 +43,7 @@ extension XenHypervisor {
         return DomainReport(
             domain: domain, name: name(of: domain, uuid, store), uuid: uuid, state: state(of: info, store),
             memory: amounts?.memory ?? Mebibytes(Int(clamping: (info.current_memkb + 1_023) / 1_024)),
-            virtualCPUs: amounts?.virtualCPUs ?? Int(clamping: info.vcpu_online), ownership: ownership)
+            virtualCPUs: amounts?.virtualCPUs ?? Int(clamping: info.vcpu_online), ownership: ownership, hasRun: info.cpu_time > 0)
     }
 
     /// Returns the state of a domain. A guest counts as suspended if the agent suspended it for a saved state or a migration. Such a guest
