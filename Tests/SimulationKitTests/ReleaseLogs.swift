@@ -34,7 +34,7 @@ private struct RecordedLog {
     var text: String { lines + line("PoolStateSnapshot", WireStateSnapshotCoding().encode(state)) }
 
     mutating func append(_ entry: RaftEntry) {
-        if case .command(let command) = entry.content { _ = state.apply(command, at: entry.index) } else { state.skip(to: entry.index) }
+        if case .command(let command) = entry.content { _ = state.apply(command, at: entry.index) } else { state.pass(entry) }
         lines += line("Entry", WireEntryCoding().encode(entry))
         if entry.index.number % 50 == 0 { lines += line("Digest", Array(String(WirePoolCoding().digest(of: ComparedState(state))).utf8)) }
     }

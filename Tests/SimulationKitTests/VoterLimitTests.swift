@@ -103,6 +103,10 @@ import Testing
 
         #expect(before.contains(lost.id) && !before.contains(learner))
         #expect(!after.contains(lost.id) && after.contains(learner) && after.count == 3)
+        let events = scene.state.events.events.filter { $0.kind == PoolEventKind.serverVote.rawValue }.suffix(2)
+        let loss = try #require(scene.state.events.events.last { $0.kind == PoolEventKind.serverLost.rawValue })
+        #expect(Set(events.map(\.object)) == Set([lost.id, learner].compactMap { scene.state.servers[$0]?.name.text }))
+        #expect(events.allSatisfy { $0.time > loss.time + .seconds(15) })
         scene.restart(lost.id)
         scene.expect { Self.has($0, voters: 3, learners: 1) }
     }

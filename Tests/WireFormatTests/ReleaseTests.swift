@@ -73,7 +73,7 @@ struct ReleaseTests {
                     #expect(isAllowed, "\(record.place)")
                     _ = state.apply(command, at: entry.index)
                 } else {
-                    state.skip(to: entry.index)
+                    state.pass(entry)
                 }
             case "Digest":
                 let digest = String(state.digest)

@@ -63,7 +63,7 @@ extension Agent {
         if storedState == nil { leaderlessState = nil }
         for entry in entries {
             guard case .command(let command) = entry.content else {
-                state.skip(to: entry.index)
+                state.pass(entry)
                 requestDigest(&effects)
                 continue
             }

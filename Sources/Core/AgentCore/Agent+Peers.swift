@@ -86,7 +86,7 @@ extension PoolState {
         if case .command(let command) = entry.content {
             _ = apply(command, at: entry.index)
         } else {
-            skip(to: entry.index)
+            pass(entry)
         }
     }
 }

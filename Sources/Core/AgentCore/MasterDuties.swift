@@ -73,7 +73,9 @@ extension Agent {
     /// The master's reports that the log lacks.
     func masterReports() -> [MissingReport] {
         guard mastershipStatus.isMaster, stopping == nil else { return [] }
-        let snapshots = state.dueSnapshotSteps(at: realTime, timeEnding: time(ending:)).map {
+        // The entry keeps this server's clock if that is only a little behind. A snapshot must have expired by the entry's time.
+        let stamp: PoolTime = realTime <= now.wall + settings.clockTolerance ? min(now.wall, realTime) : realTime
+        let snapshots = state.dueSnapshotSteps(at: stamp, timeEnding: time(ending:)).map {
             MissingReport(subject: .snapshot($0.snapshot), command: $0.command, principal: .master(identity.server))
         }
         return snapshots + reachabilityReports() + [formatReport()].compactMap { $0 } + startReports()
@@ -167,6 +169,10 @@ extension Agent {
         // died, and an operator removes another one.
         guard choice.haveMajority(voters) else { return }
         duties.isMembershipChanging = true
+        // Raft's entry has no time, and the pool's time stands still between commands. This one is refused, but dates the events.
+        if voters != present.voters, state.notesVotes, state.poolTime + .seconds(1) < realTime {
+            say(.raiseFormat(version: state.formatVersion), as: .master(identity.server), &effects)
+        }
         let token = requests.makeToken()
         let answers = raft.step(.changeConfiguration(voters: voters, learners: learners, token: token), at: now.monotonic)
         if answers.contains(where: { if case .proposalRefused = $0 { true } else { false } }) { duties.isMembershipChanging = false }

@@ -153,7 +153,7 @@ private struct Replay {
             let outcome = state.apply(command, at: entry.index).outcome
             if entry.index > first, case .done = outcome { steps.append(step(command, at: entry.index)) }
         case .noOperation, .configuration:
-            state.skip(to: entry.index)
+            state.pass(entry)
         }
         if entry.index == first { before = state }
         if entry.index == last || RestoredStates.checkpointDistances.contains(where: { entry.index.number + $0 == last.number }) {

@@ -118,7 +118,7 @@ struct PoolChecks {
 
     private mutating func apply(_ entry: RaftEntry) -> String? {
         guard case .command(let command) = entry.content else {
-            reference.skip(to: entry.index)
+            reference.pass(entry)
             outcomes.append(nil)
             noteDigest()
             return nil

@@ -20,7 +20,7 @@ package struct HypervisorChoice: Hashable, Sendable {
         }
         if asked == .witness {
             kind = .witness
-            reason = "This server is a witness, as requested. It votes, and runs no virtual machines."
+            reason = "This server is a witness, as requested. It runs no virtual machines, and the pool decides whether it votes."
             return
         }
         let version: String

@@ -131,6 +131,16 @@ struct ApplyContext: Sendable {
         note(.machine, machine.name.text, kind, message, EventSubject(machine), for: requester)
     }
 
+    /// Adds an event for an entry that belongs to Raft itself. Such an entry has no principal, so the event names the server.
+    mutating func noteWithoutCommand(_ server: Server, _ kind: PoolEventKind, _ message: Message) {
+        let event: PoolEvent = PoolEvent(
+            index: index, ordinal: ordinal, time: time, principal: .server(server.id), reason: "",
+            objectKind: PoolObjectKind.server.rawValue,
+            object: server.name.text, kind: kind.rawValue, message: message.bounded)
+        events.append(event, reportedBy: .server(server.id))
+        ordinal += 1
+    }
+
     /// Keeps only the digest of the events. For a copy of the state.
     mutating func dropEvents() { events = events.emptied }
 }

@@ -314,7 +314,7 @@ struct AgentProcess {
             log.info("The hypervisor is simulated, as set in agent.json. No real virtual machine runs.")
             return try await SimulatedHypervisor.connect(socketPath: directory.simulatedSocket)
         case .witness:
-            log.info("This server is a witness, as set in agent.json. It votes, and runs no virtual machines.")
+            log.info("This server is a witness, as set in agent.json. It runs no virtual machines.")
             return WitnessHost()
         case .xen:
             let start = XenStart()

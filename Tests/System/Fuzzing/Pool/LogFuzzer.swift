@@ -59,7 +59,7 @@ package struct LogFuzzer: Sendable {
         for committed in simulation.checks.committed {
             guard case .command(let entry) = committed.content else {
                 steps.append((state, nil))
-                state.skip(to: committed.index)
+                state.pass(committed)
                 continue
             }
             steps.append((state, entry))
