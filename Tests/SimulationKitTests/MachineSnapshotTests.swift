@@ -1,5 +1,6 @@
 import PoolModel
 import PoolStateMachine
+import RaftCore
 import Testing
 
 @testable import SimulationKit
@@ -60,6 +61,42 @@ import Testing
 
         Self.settle(scene)
         #expect(scene.state.snapshots.of(try scene.machine("web").id).count == (death == .agentIsKilled ? 1 : 0))
+    }
+
+    @Test("the guest runs again after a power cut at each entry of a snapshot with memory", arguments: 1...9)
+    func survivesWithMemory(entries: UInt64) throws {
+        let scene = try Self.scene()
+        let home = try scene.serverPlaced("web")
+        var definition = SnapshotDefinition(name: RandomSnapshots.name("first"))
+        definition.hasMemory = true
+        let last = scene.state.appliedIndex.number + entries
+        try Self.request(.create(definition), in: scene)
+        scene.expect(within: 30_000) { $0.state.appliedIndex.number >= last }
+
+        scene.cutPower(home)
+        scene.advance(milliseconds: 4_000)
+        scene.restart(home.id)
+
+        Self.settle(scene)
+    }
+
+    @Test("a master with a wrong clock deletes an expired snapshot without useless entries", arguments: [-20, 20, 3_600] as [Int64])
+    func expiresOnce(offset: Int64) throws {
+        let scene = try Self.scene()
+        var definition = SnapshotDefinition(name: RandomSnapshots.name("first"))
+        definition.lifetimeSeconds = 60
+        try Self.request(.create(definition), in: scene)
+        scene.advance(milliseconds: 5_000)
+        let id = try scene.machine("web").id
+        try #require(scene.state.snapshots.of(id).count == 1)
+
+        try scene.theMaster().clock.wallOffset += offset * 1_000_000_000
+        scene.expect(within: 90_000) { $0.state.snapshots.of(id).isEmpty }
+
+        let steps = scene.checks.committed.count { entry in
+            if case .command(let proposed) = entry.content, case .machine(_, .snapshot(.advance)) = proposed.command { true } else { false }
+        }
+        #expect(steps == 1)
     }
 
     private static func command(for copy: Copy, in scene: PoolSimulation) throws -> PoolCommand {

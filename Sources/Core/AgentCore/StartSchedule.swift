@@ -122,7 +122,9 @@ struct StartSchedule: Sendable {
             // Machines that cannot start must leave some checks for the later orders.
             var share = isRoundOpen ? checks : (checks + 1) / 2
             checks -= share
-            let mayStart = choose(among: waiting, of: order, state, &planned, &share, at: now, limits)
+            // A share of ISO files may only boot more slowly than the servers.
+            let due: [VirtualMachine] = isRoundOpen ? waiting.filter { state.lostMedia(of: $0).isEmpty } : waiting
+            let mayStart = choose(among: due, of: order, state, &planned, &share, at: now, limits)
             checks += share
             // A machine that cannot start holds up the later orders only for a while. Its storage may never come back.
             if isStarting || mayStart || isRoundOpen && !waiting.isEmpty { return }

@@ -72,7 +72,7 @@ struct StorageReconciler: Sendable {
             let attempt = job.presentAttempt
             if let work = works[attempt] {
                 if let result = work.result { missing.append(report(result, of: attempt, pass.server, session)) }
-                if job.isCancelled { cancel(attempt, &effects) }
+                if job.isCancelled || state.isStranded(job) { cancel(attempt, &effects) }
             } else if pass.mayBegin {
                 begin(job, state, pass, &effects)
             }

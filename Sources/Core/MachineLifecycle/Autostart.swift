@@ -9,7 +9,8 @@ extension VirtualMachine {
     package var shouldRunAgain: Bool {
         guard let placement, autostart.isOn || placement.protection != .off else { return false }
         switch placement.order?.action {
-        case .stop, .pause, .suspend: return false
+        case .stop, .pause: return false
+        case .suspend: return placement.order?.thenAwaited != nil
         case .reboot: return true
         case .start, .unpause, .migrate, .resize, .changeDevice, nil: break
         }
@@ -18,6 +19,16 @@ extension VirtualMachine {
         case .paused: return placement.isFrozen || placement.order?.action == .unpause
         case .ended(let end): return restarts(after: end.reason)
         }
+    }
+
+    /// Leaves the resume of a machine that the pool has suspended to the master, which retries it like any automatic start.
+    package func awaitResume(sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
+        var step: MachineStep = MachineStep(self, servers)
+        var awaited: AwaitedStart = AwaitedStart(sharedRoots: sharedRoots)
+        awaited.isRestart = true
+        step.machine.awaitedStart = awaited
+        step.explain(.snapshotResumeWillRepeat(vm: name), isNoted: false)
+        return step
     }
 
     /// Takes the report that the automatic start has exceeded its time limit. The placement stays, because the domain may still appear.
@@ -32,9 +43,9 @@ extension VirtualMachine {
 
 extension MachineStep {
     /// Ends the placement of an automatic start that has failed. The machine waits for the next attempt.
-    mutating func failAutomaticStart(_ placement: MachinePlacement, cause: Message) {
+    mutating func failAutomaticStart(_ placement: MachinePlacement, leaving phase: MachinePhase = .off(.stopped), cause: Message) {
         machine.awaitedStart?.add(FailedStart(server: placement.server, cause: cause.shortened(toTextBytes: PoolLimits.failedStartBytes)))
-        endPlacement(.off(.stopped), task: .failed, cause: .automaticStartWillRepeat(cause: cause))
+        endPlacement(phase, task: .failed, cause: .automaticStartWillRepeat(cause: cause))
     }
 
     /// Ends the placement of a protected machine that should run, and leaves its next start to the master.

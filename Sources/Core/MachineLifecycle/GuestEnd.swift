@@ -65,8 +65,10 @@ extension VirtualMachine {
     /// - Parameters:
     ///   - sighting: an unmanaged domain of the machine, which forbids a restart.
     ///   - sharedRoots: as in `AwaitedStart`.
+    ///   - newHome: the server of a restart, if that is not the present one.
     package func stopped(
-        _ reason: MachineStopReason, cause: Message, sighting: Message?, sharedRoots: [String], _ servers: ServerDirectory
+        _ reason: MachineStopReason, cause: Message, sighting: Message?, sharedRoots: [String], newHome: ServerID?,
+        _ servers: ServerDirectory
     ) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let placement else { return step }
@@ -77,6 +79,8 @@ extension VirtualMachine {
             if case .stop? = placement.order?.action, let task {
                 step.leave()
                 step.discard(savedState, task)
+            } else if step.machine.awaitedStart != nil {
+                step.failAutomaticStart(placement, leaving: .suspended(savedState), cause: cause)
             } else {
                 step.endPlacement(.suspended(savedState), task: .failed, cause: cause)
             }
@@ -89,7 +93,7 @@ extension VirtualMachine {
                     .off(.failed), task: .failed,
                     cause: .notRestarted(cause: cause, instance: sighting))
             } else {
-                step.restart(placement, cause: cause)
+                step.restart(placement, on: newHome, cause: cause)
             }
         } else if step.machine.awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)
@@ -179,15 +183,20 @@ extension MachineStep {
         return true
     }
 
-    /// Restarts the machine on the same server, under the next epoch. The domain of the former epoch is gone for good.
-    fileprivate mutating func restart(_ placement: MachinePlacement, cause: Message) {
-        let server = server
+    /// Restarts the machine under the next epoch, by default on the same server. The domain of the former epoch is gone for good.
+    fileprivate mutating func restart(_ placement: MachinePlacement, on newHome: ServerID?, cause: Message) {
+        let server: ServerView = servers[newHome ?? placement.server]
         let isReboot =
             if case .reboot? = placement.order?.action { true } else { placement.domain == .notStarted(.restart) && machine.task != nil }
         let order = isReboot ? PendingOperation(.start, task: machine.task) : nil
         leave()
         if order == nil { endTask(.failed, cause: cause) }
         place(on: server, .restart, order)
+        if newHome != nil {
+            // The protection begins anew, as for any start on that server.
+            machine.placement?.protection = .off
+            note(.machinePlaced, .restartsOnPreferredServer(vm: machine.name, server: server.name, source: servers[placement.server].name))
+        }
         let isByPowerOff = !isReboot && placement.end?.reason == .poweredOffItself
         let message: Message =
             placement.domain == .notStarted(.restart)

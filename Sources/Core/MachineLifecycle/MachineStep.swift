@@ -50,7 +50,7 @@ package struct MachineStep: Sendable {
         note(.machineStatus, .machineOperationFailed(vm: machine.name, status: machine.status, operation: action.operation, cause: cause))
     }
 
-    mutating func note(_ kind: PoolEventKind, _ message: Message) { events.append(Event(kind: kind, message: message)) }
+    package mutating func note(_ kind: PoolEventKind, _ message: Message) { events.append(Event(kind: kind, message: message)) }
 
     /// Sets the cause of the present status. Notes an event if either has changed.
     mutating func explain(_ cause: Message, isNoted: Bool = true) {
@@ -123,7 +123,9 @@ package struct MachineStep: Sendable {
     /// Ends the placement: its domain is gone.
     mutating func endPlacement(_ phase: MachinePhase, task state: PoolTaskState, cause: Message) {
         leave()
-        if let awaited = machine.placement?.order?.thenAwaited { machine.awaitedStart = awaited }
+        if let order = machine.placement?.order, case .stop = order.action, let awaited = order.thenAwaited {
+            machine.awaitedStart = awaited
+        }
         endTask(state, cause: cause)
         machine.phase = phase
         explain(cause)

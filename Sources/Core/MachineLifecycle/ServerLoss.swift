@@ -13,6 +13,15 @@ extension VirtualMachine {
         return step
     }
 
+    /// Takes the last report of a server that shuts down. Its guests end next, and nothing reports that.
+    package func serverWentDown(_ servers: ServerDirectory) -> MachineStep {
+        guard !isProtected else { return serverLost(servers) }
+        var step: MachineStep = taskInterrupted(servers)
+        step.machine.placement?.isConfirmed = false
+        step.explain(.guestEndsWithServer(server: step.server.name))
+        return step
+    }
+
     /// Takes the report that the server has frozen or thawed its protected machines. The event is that of the server.
     package func holderReported(isFrozen: Bool, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)

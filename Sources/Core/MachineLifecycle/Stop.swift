@@ -32,8 +32,10 @@ extension VirtualMachine {
     }
 
     /// Shuts a running machine down, because its server cannot keep it. The pool starts it again as soon as a server can take it.
+    ///
+    /// - Parameter awaited: nil for a guest that does not run. Its machine stays off.
     package func stopUntilRestart(
-        _ awaited: AwaitedStart, _ mode: ShutdownMode = .askThenDestroy(after: PoolLimits.restartTimeout), task: TaskID,
+        _ awaited: AwaitedStart?, _ mode: ShutdownMode = .askThenDestroy(after: PoolLimits.restartTimeout), task: TaskID,
         _ servers: ServerDirectory
     ) -> MachineStep {
         var step = MachineStep(self, servers)

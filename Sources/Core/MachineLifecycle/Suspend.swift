@@ -2,8 +2,12 @@ package import PoolModel
 
 // Suspend to a saved state. Resume is a start (Start.swift); a forced stop discards the saved state (Stop.swift).
 extension VirtualMachine {
-    /// - Parameter saved state: the place for its memory.
-    package func suspend(to savedState: SavedState, task: TaskID, _ servers: ServerDirectory) throws(Refused) -> MachineStep {
+    /// - Parameters:
+    ///   - savedState: the place for its memory.
+    ///   - isTemporary: whether the pool itself suspends the guest. The machine then runs again if its server is lost meanwhile.
+    package func suspend(to savedState: SavedState, task: TaskID, isTemporary: Bool, _ servers: ServerDirectory) throws(Refused)
+        -> MachineStep
+    {
         try requireDevicesAtRest(before: .suspend)
         // This applies also to a resize whose task has ended. Otherwise the saved state would not have the size of the resumed machine.
         guard placement?.formerSize == nil else {
@@ -11,6 +15,7 @@ extension VirtualMachine {
         }
         var step = MachineStep(self, servers)
         step.order(.suspend(savedState, isWhole: false), .suspend, task)
+        if isTemporary { step.machine.placement?.order?.thenAwaited = AwaitedStart() }
         step.note(.machineSuspending, .willSuspend(vm: name, place: savedState.place(servers)))
         return step
     }

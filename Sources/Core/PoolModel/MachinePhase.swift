@@ -86,7 +86,8 @@ package struct PendingOperation: Hashable, Sendable {
     package let task: TaskID?
     /// Whether the server was unreachable when the request came, and still is.
     package var isWaiting: Bool
-    /// The automatic start that follows a stop, if the pool stops the machine because its server goes down.
+    /// The automatic start that follows a stop, if the pool stops the machine because its server goes down. On a suspend, it only
+    /// marks that the pool has given the order for a snapshot: the operator still wants the guest to run.
     package var thenAwaited: AwaitedStart?
 
     package init(_ action: MachineAction, task: TaskID?, isWaiting: Bool = false) {

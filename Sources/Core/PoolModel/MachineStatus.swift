@@ -72,7 +72,7 @@ extension VirtualMachine {
         switch phase {
         case .off: awaitedStart == nil ? .stopped : .running
         case .deletingSavedState: .stopped
-        case .suspended: .suspended
+        case .suspended: awaitedStart == nil ? .suspended : .running
         case .placed(let placement):
             switch placement.order?.action {
             case .stop: .stopped

@@ -23,9 +23,7 @@ extension PoolState {
         defer { context.end() }
         if let answered = ledger.answeredRequest(entry, serverTable) { return AppliedOutcome(outcome: answered) }
         let outcome = ledger.answeredKey(entry, at: poolTime) ?? perform(entry)
-        ReleasedDisk.follow(&self)
-        GenerationIDs.followGains(&self)
-        WriteRecords.followOpenings(&self)
+        Followers(after: entry.command).run(at: .entry, &self)
         ledger.keep(outcome, of: entry, serverTable, at: poolTime)
         return AppliedOutcome(outcome: outcome)
     }
@@ -35,20 +33,9 @@ extension PoolState {
             try Authorisation.check(entry, in: self)
             try checkExpectation(entry)
             try restores.requireUndisturbed(by: entry.command, machines)
-            let keeper = ProtectionKeeper(before: entry.command, self)
-            let importKeeper = ImportKeeper(before: entry.command, self)
+            let followers: Followers = Followers(before: entry.command, self)
             let result = try dispatch(entry.command)
-            importKeeper?.follow(&self)
-            SnapshotKeeper.follow(&self)
-            keeper?.follow(&self)
-            RestoreSteps.follow(&self)
-            WriteRecords.follow(entry.command, &self)
-            GenerationIDs.follow(entry.command, &self)
-            BackupCommands.follow(entry.command, &self)
-            RunReports.follow(&self)
-            DiskMover.followSightings(entry.command, &self)
-            DiskMover.followMigrations(&self)
-            NextStartKeeper.follow(&self)
+            followers.run(at: .command, &self)
             return .done(result)
         } catch {
             return .refused(error.refusal)
@@ -59,9 +46,9 @@ extension PoolState {
     mutating func perform(_ command: PoolCommand, as principal: Principal) throws(Refused) -> CommandResult {
         try act(as: principal) { (state) throws(Refused) in
             try Authorisation.check(PoolEntry(command: command, principal: principal, proposedAt: state.context.proposedAt), in: state)
-            let keeper = ProtectionKeeper(before: command, state)
+            let followers: Followers = Followers(before: command, state)
             let result = try state.dispatch(command)
-            keeper?.follow(&state)
+            followers.run(at: .innerCommand, &state)
             return result
         }
     }
@@ -82,7 +69,7 @@ extension PoolState {
         case .cancelTask(let task): try cancel(task)
         case .restore(let command): try RestoreCommands.carryOut(command, &self)
         case .observed(let machine, let server, let session, let epoch, let observation):
-            try machines.observe(machine, server, session, epoch, observation, serverTable, &context)
+            try observe(machine, server, session, epoch, observation)
         case .migrationReported(let machine, let server, let session, let epoch, let word):
             try reportMigration(of: machine, server, session, epoch, word)
         case .leftoverGone(let machine, let server, let session, let epoch):
@@ -207,6 +194,7 @@ extension PoolState {
             result = DiskMover.take(result, of: moving, &self)
         }
         let reported = storageJobs[job]
+        if let reported { result = CopiesInTheWay.take(result, of: reported, self) }
         try storage.reportStorage(job, server, session, attempt, result, surroundings, &context)
         if let reported { RestoreFindings.take(result, of: reported, &self) }
         if let deleted, case .done(let findings) = result, !findings.isFileKept { accountTable.addToBin(deleted, context) }

@@ -33,7 +33,8 @@ extension PoolState {
         machines.endMigrations(with: server, event: .abortedMigration, wasBooted: false, serverTable, &context)
         serverTable.release(server, &context)
         LeaseCommands.release(server, &self)
-        machines.commit(on: id, &context) { [directory] in $0.taskInterrupted(directory) }
+        let endsGuests: Bool = server.maintenance.isShuttingDown && context.decides(by: .shutdownEndsGuests)
+        machines.commit(on: id, &context) { [directory] in endsGuests ? $0.serverWentDown(directory) : $0.taskInterrupted(directory) }
         storage.moveJobs(from: id, surroundings, &context)
         return .none
     }
@@ -202,7 +203,7 @@ extension PoolState {
         // The pool does not wait for saved states that this server had to delete.
         machines.leaveSavedStates(to: id, .wasRemovedFromPool, serverTable, &context)
         machines.forgetLeftovers(on: server, serverTable, &context)
-        machines.forgetPreference(for: id, at: appliedIndex)
+        PreferredServers.forget(server, &self)
         serverTable.remove(server, &context)
         // The removed server has the authority's key. It could issue certificates that browsers and joining servers accept.
         authority.wantedSince = appliedIndex

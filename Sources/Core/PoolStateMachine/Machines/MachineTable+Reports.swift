@@ -6,7 +6,7 @@ import PoolModel
 extension MachineTable {
     mutating func observe(
         _ id: VirtualMachineID, _ serverID: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch,
-        _ observation: MachineObservation, _ servers: ServerTable, _ context: inout ApplyContext
+        _ observation: MachineObservation, newHome: ServerID?, _ servers: ServerTable, _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {
         let server = try servers.server(serverID, in: session)
         var machine = try existing(id)
@@ -17,12 +17,13 @@ extension MachineTable {
             machine.bootedAt = context.time
         }
         machine.noteCrash(in: observation, at: context.time)
-        commit(step(of: machine, after: observation, on: server, at: context.time, servers), &context)
+        commit(step(of: machine, after: observation, on: server, at: context.time, newHome: newHome, servers), &context)
         return .none
     }
 
     private func step(
-        of machine: VirtualMachine, after observation: MachineObservation, on server: Server, at time: PoolTime, _ table: ServerTable
+        of machine: VirtualMachine, after observation: MachineObservation, on server: Server, at time: PoolTime, newHome: ServerID?,
+        _ table: ServerTable
     ) -> MachineStep {
         let servers = table.directory
         return switch observation {
@@ -32,7 +33,7 @@ extension MachineTable {
         case .stopped(let reason, let cause):
             machine.stopped(
                 reason, cause: cause.bounded, sighting: table.sightings(of: machine.id).first?.message,
-                sharedRoots: Self.sharedRoots(of: machine, server.facts), servers)
+                sharedRoots: Self.sharedRoots(of: machine, server.facts), newHome: newHome, servers)
         case .ended(let reason, let isTooSoon): machine.ended(reason, isTooSoon: isTooSoon, servers)
         case .dumped(.made(let path)): machine.dumped(.made(path: PoolLimits.bounded(path)), servers)
         case .dumped(.failed(let cause)): machine.dumped(.failed(cause: cause.bounded), servers)
@@ -187,16 +188,5 @@ extension MachineTable {
     /// Takes one step with each machine on a server.
     mutating func commit(on server: ServerID, _ context: inout ApplyContext, _ step: (VirtualMachine) -> MachineStep) {
         for machine in on(server).compactMap({ self[$0] }) { commit(step(machine), &context) }
-    }
-
-    /// Takes a removed server out of the preferred servers.
-    mutating func forgetPreference(for server: ServerID, at index: LogIndex) {
-        for var machine in values where machine.preferredServers.contains(server) {
-            // A removed server stays listed if it was a machine's only preferred one. Otherwise the machine could suddenly run on any
-            // server.
-            let others = machine.preferredServers.filter { $0 != server }
-            if !others.isEmpty { machine.preferredServers = others }
-            store(machine, at: index)
-        }
     }
 }

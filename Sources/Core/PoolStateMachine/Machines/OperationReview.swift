@@ -13,8 +13,11 @@ struct OperationReview {
     private var principal: Principal { state.context.principal }
 
     func start(_ id: VirtualMachineID) throws(Refused) -> MachineStep {
+        if case .master = principal {
+            let isSuspended: Bool = state.machines[id]?.status == .suspended
+            return try startAutomatically(try machine(id, for: isSuspended ? .resume : .start))
+        }
         let machine = try machine(id, for: .start)
-        if case .master = principal { return try startAutomatically(machine) }
         try requirePresentConfiguration(of: machine)
         try state.checkQuota(of: machine, needing: machine.requirements)
         let (server, decision) = try choice(for: machine, .start)
@@ -51,11 +54,11 @@ struct OperationReview {
         try machine(id, for: .unpause).unpause(task: state.context.newTask, state.directory)
     }
 
-    func suspend(_ id: VirtualMachineID) throws(Refused) -> MachineStep? {
+    func suspend(_ id: VirtualMachineID, isTemporary: Bool = false) throws(Refused) -> MachineStep? {
         let machine = try machine(id, for: .suspend)
         guard let savedState = state.placer.suspensionTarget(of: machine) else { return nil }
         try state.checkQuota(of: machine.group, for: machine.reserved.memory)
-        return try machine.suspend(to: savedState, task: state.context.newTask, state.directory)
+        return try machine.suspend(to: savedState, task: state.context.newTask, isTemporary: isTemporary, state.directory)
     }
 
     /// Refuses a snapshot with memory of a running machine that no server would resume.
@@ -88,9 +91,14 @@ struct OperationReview {
         if outlook == .impossible, decision.chosen != nil { throw Refused(.noServerFits, .waitsForRebootedServer(vm: machine.name)) }
         let (server, _) = try state.placer.chosen(
             of: state.placer.shown(decision, to: state.visibility(beside: machine)), for: machine, .start)
-        return machine.start(
+        let form: RestartForm = RestartForm(of: machine, state)
+        var step: MachineStep = form.machine.start(
             on: server.id, because: state.placer.explain(decision, beside: machine), task: state.context.newTask, isAutomatic: true,
             state.directory)
+        for loss in form.losses {
+            step.note(loss.kind, loss.message)
+        }
+        return step
     }
 
     func migrate(_ id: VirtualMachineID, _ wish: MigrationRequest, _ carriage: DiskCarriage) throws(Refused) -> (MachineStep, CarriedDisks?)

@@ -19,6 +19,8 @@ package struct EvacuationPlan: Hashable, Sendable {
         package let cause: Message
         /// Whether a rolling reboot could shut the machine down and start it again.
         package let canRestart: Bool
+        /// Whether the machine would stay off after that, because its guest does not run.
+        package let staysOff: Bool
         /// The task that copies a disk of the machine now.
         let copyTask: TaskID?
     }
@@ -67,13 +69,15 @@ struct EvacuationReview {
                     machine.migrate(to: target.id, isLive: isLive, bandwidth: nil, task: TaskID(0), copy.directory).machine)
             } catch {
                 // No machine starts on a server that stays in maintenance.
-                let mayStop = machine.status == .running && !server.isInMaintenance && !state.isCopied(machine)
-                let hindrance = mayStop && state.directory[server.id].isHeard ? obstacle(toStartingAgain: machine) : nil
+                let isIdle: Bool = state.isEndedByReboot(machine)
+                let mayStop = (isIdle || machine.status == .running && !server.isInMaintenance) && !state.isCopied(machine)
+                let hindrance = mayStop && !isIdle && state.directory[server.id].isHeard ? obstacle(toStartingAgain: machine) : nil
                 let canRestart = mayStop && hindrance == nil
                 let cause = hindrance ?? error.refusal.message
                 plan.staying.append(
                     EvacuationPlan.Stay(
-                        id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart, copyTask: state.copyTask(of: machine)))
+                        id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart,
+                        staysOff: isIdle && !machine.shouldRunAgain, copyTask: state.copyTask(of: machine)))
             }
         }
         return plan
@@ -148,6 +152,11 @@ extension PoolState {
 
     /// The wait before a server's turn in a rolling reboot. Nil if the turn can begin.
     package func waitForCopies(on server: ServerID) -> JobAction? { JobReview(self).waitForCopies(on: server) }
+
+    /// Whether a rolling reboot may end the domain of a guest that does not run. Otherwise any user could prevent an update with a pause.
+    func isEndedByReboot(_ machine: VirtualMachine) -> Bool {
+        (machine.status == .paused || machine.status == .error) && context.decides(by: .rebootEndsIdleGuests)
+    }
 
     func isCopied(_ machine: VirtualMachine) -> Bool { copyTask(of: machine) != nil }
 

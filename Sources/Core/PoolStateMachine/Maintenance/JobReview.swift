@@ -130,7 +130,7 @@ struct JobReview {
     /// A rolling reboot stops its machines in reverse start order. A shutdown has no time for that.
     private func stops(on server: Server, _ job: MaintenanceJob) -> JobAction {
         let left = job.toStop.compactMap { state.machines[$0] }.filter { $0.placement?.server == server.id }
-        let open = left.filter { $0.isBusy || $0.status == .running }
+        let open = left.filter { $0.isBusy || $0.status == .running || job.reboot != nil && state.isEndedByReboot($0) }
         let highest = open.map(\.autostart.order).max()
         if let next = open.first(where: { !$0.isBusy && (job.reboot == nil || $0.autostart.order == highest) }) { return .stop(next.id) }
         return wait(for: open.map(\.id), job)

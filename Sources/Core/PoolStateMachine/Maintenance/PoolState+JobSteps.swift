@@ -17,7 +17,8 @@ extension PoolState {
                 guard let machine = machines[id] else { break actions }
                 var awaited = AwaitedStart(sharedRoots: MachineTable.sharedRoots(of: machine, job.server.flatMap { servers[$0]?.facts }))
                 awaited.isFailover = true
-                machines.commit(machine.stopUntilRestart(awaited, task: context.newTask, directory), &context)
+                let staysOff: Bool = isEndedByReboot(machine) && !machine.shouldRunAgain
+                machines.commit(machine.stopUntilRestart(staysOff ? nil : awaited, task: context.newTask, directory), &context)
                 job.running.append(MaintenanceJob.Part(machine: id, task: context.newTask))
                 break actions
             case .endStage:

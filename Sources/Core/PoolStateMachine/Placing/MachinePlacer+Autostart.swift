@@ -55,7 +55,7 @@ extension MachinePlacer {
             let server = state.directory[failure.server].name
             return .startWillBeRetried(server: server, cause: failure.cause)
         }
-        if awaited.isRestart { return .restartsAfterPause }
+        if awaited.isRestart { return machine.status == .suspended ? .startsInAMoment : .restartsAfterPause }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else {
             return .startsInAMoment
         }
@@ -131,12 +131,13 @@ extension MachinePlacer {
     // MARK: Starting
 
     /// The pauses up to here last about half a minute together.
-    private static let doublingsOfLongFault = 5
+    static let doublingsOfLongFault = 5
 
     /// Chooses the best server that is not starting too many machines. A server where the start has failed comes last.
     func decideAutomatically(
         _ machine: VirtualMachine, _ planned: [ServerID: Int]
     ) -> (decision: PlacementDecision, outlook: StartOutlook) {
+        let machine: VirtualMachine = RestartForm(of: machine, state).machine
         let found = decidePlacement(for: machine)
         var able = found.verdicts.filter { if case .score = $0.finding { true } else { false } }
         if !machine.requirements.devices.isEmpty { able = avoidingSecondStop(of: machine, among: able) }

@@ -39,6 +39,8 @@ struct ProtectionKeeper {
     private let subject: Subject
     private let terms: LeaseTerms?
     private let wasAvailable: Bool
+    /// The protected machine whose preferred servers the command changes, if it had a spare.
+    private let spared: VirtualMachineID?
 
     /// Nil if the command cannot change any protection.
     init?(before command: PoolCommand, _ state: PoolState) {
@@ -46,6 +48,14 @@ struct ProtectionKeeper {
         self.subject = subject
         terms = state.leaseTerms
         wasAvailable = state.protection.isAvailable
+        spared = Self.sparedMachine(of: command, state)
+    }
+
+    private static func sparedMachine(of command: PoolCommand, _ state: PoolState) -> VirtualMachineID? {
+        guard case .machine(let reference, .change(let change)) = command, change.preferredServers != nil,
+            state.context.decides(by: .preferredServersAreFollowed), let machine = state.machine(reference), machine.isProtected
+        else { return nil }
+        return SpareSearch(nowFor: machine, state).succeeds(in: state) ? machine.id : nil
     }
 
     private static func subject(of command: PoolCommand, _ state: PoolState) -> Subject? {
@@ -137,7 +147,8 @@ struct ProtectionKeeper {
         }
         machine.placement?.protection = protection
         state.machines.store(machine, at: state.appliedIndex)
-        if wasProtected, protection == .off { Self.noteEnd(of: machine, &state) }
+        let hasLostSpare: Bool = spared == id && !SpareSearch(nowFor: machine, state).succeeds(in: state)
+        if wasProtected, protection == .off || hasLostSpare { Self.noteEnd(of: machine, &state) }
     }
 
     private static func noteEnd(of machine: VirtualMachine, _ state: inout PoolState) {

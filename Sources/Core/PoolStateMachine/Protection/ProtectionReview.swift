@@ -130,8 +130,10 @@ package struct ProtectionReview {
 
     /// The reason why a failure would leave a placed machine off. Its placement stays protected, so that it starts when a spare is back.
     private func missingSpare(of machine: VirtualMachine) -> Message? {
+        let now: SpareSearch = SpareSearch(nowFor: machine, state)
+        guard !now.succeeds(in: state) else { return nil }
         let search = SpareSearch(for: machine, state)
-        guard !search.succeeds(in: state) else { return nil }
+        if search.succeeds(in: state) { return Message.spareServerUnready(reason: now.firstRefusal(in: state)) }
         if !machine.requirements.devices.isEmpty, !DeviceReach(of: machine, state).hasSpare(mustWork: true) {
             return Message.spareDeviceMissing(devices: machine.requirements.devices)
         }

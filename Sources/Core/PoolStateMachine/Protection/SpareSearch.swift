@@ -3,9 +3,11 @@ import PoolModel
 
 /// Looks for a spare: another server that a placed machine may use, and that has last reported all its storage, networks and devices.
 ///
-/// Lists ask this for each machine. So the search ends at the first spare, and leaves free resources, rules, maintenance and silent
-/// servers to `FailureRoom`.
+/// Lists ask this for each machine. So the search ends at the first spare, and looks at one machine alone. `FailureRoom` finds out
+/// whether all machines of a server fit together.
 struct SpareSearch {
+    /// Nil if only the equipment of the servers counts.
+    private var readiness: SpareReadiness?
     private let home: ServerID?
     private let preferred: [ServerID]
     private let needsHolder: Bool
@@ -13,6 +15,12 @@ struct SpareSearch {
     /// The requirements without the disks that are volumes.
     private let needs: MachineRequirements
     private let disks: DiskSituation
+
+    /// Looks for a spare that could take the machine at this moment.
+    init(nowFor machine: VirtualMachine, _ state: PoolState) {
+        self.init(for: RestartForm(of: machine, state).machine, state)
+        readiness = SpareReadiness(for: machine, state)
+    }
 
     init(for machine: VirtualMachine, _ state: PoolState) {
         let home = machine.placement?.server
@@ -82,6 +90,6 @@ struct SpareSearch {
             if let found = state.devices[name]?.refusal(on: server.id, facts) { return .device(name, found) }
         }
         if needsHolder, !state.canProtect(on: server.id) { return PlacementRefusal.cannotProtect }
-        return nil
+        return readiness?.refusal(of: server, facts, state)
     }
 }

@@ -84,8 +84,11 @@ enum SnapshotKeeper {
             return isExpired && state.storage.reader(of: snapshot) == nil ? delete(snapshot, machine, &state) : .none
         case .suspending, .copying, .resuming: return .none
         case .toSuspend, .toResume:
+            let isTemporary: Bool = state.context.decides(by: .snapshotKeepsGuestWanted)
             do {
-                let step = try isSuspend ? OperationReview(state).suspend(machine.id) : OperationReview(state).resume(machine.id)
+                let step =
+                    try isSuspend
+                    ? OperationReview(state).suspend(machine.id, isTemporary: isTemporary) : OperationReview(state).resume(machine.id)
                 guard let step else { return .none }
                 next.work?.stage = isSuspend ? .suspending(state.context.newTask) : .resuming(state.context.newTask)
                 state.storage.store(next)
@@ -188,6 +191,7 @@ enum SnapshotKeeper {
                 abandon(snapshot, because: .snapshotLacksServer(vm: machine.name), &state)
             }
         }
+        releaseGuest(of: id, machine, &state)
         if let job = state.storageJobs[id.task] {
             guard job.server == nil, let cause = job.failure else { return }
             // The deletion of the volumes removes the drafts too.
@@ -198,6 +202,38 @@ enum SnapshotKeeper {
         next.work?.stage = .toResume
         state.storage.store(next)
         state.context.setTask(id.task, .running, cause: .snapshotResumesMachine)
+    }
+
+    /// Gives up a copy that cannot go on while its guest is suspended. A lost server keeps its job, so the guest must not wait for that.
+    private static func releaseGuest(of id: SnapshotID, _ machine: VirtualMachine, _ state: inout PoolState) {
+        guard let snapshot = state.snapshots[id], snapshot.work?.resumes == true, case .suspended(let savedState) = machine.phase,
+            let worker = state.storageJobs[id.task]?.server, state.context.decides(by: .snapshotKeepsGuestWanted)
+        else { return }
+        let places: [RepositoryPlace] = snapshot.volumes.compactMap {
+            state.volumes[$0].flatMap { state.repositories[$0.repository]?.place }
+        }
+        let isWorkerLost: Bool = state.servers[worker].map { !$0.isUp || places.contains(where: $0.waits) } ?? true
+        guard isWorkerLost || !state.directory[savedState.server].isHeard else { return }
+        if snapshot.work?.failure == nil {
+            abandon(snapshot, because: .snapshotLostServer(server: state.directory[isWorkerLost ? worker : savedState.server].name), &state)
+        }
+        guard isWorkerLost, var released = state.snapshots[id] else { return }
+        released.work?.resumes = false
+        state.storage.store(released)
+        if machine.epoch == snapshot.work?.epoch { _ = awaitResume(of: machine.id, &state) }
+    }
+
+    /// Leaves the resume to the automatic starts, which never give up.
+    ///
+    /// - Returns: false if the machine is not suspended.
+    private static func awaitResume(of id: VirtualMachineID, _ state: inout PoolState) -> Bool {
+        guard let machine = state.machines[id], case .suspended(let savedState) = machine.phase,
+            state.context.decides(by: .snapshotKeepsGuestWanted)
+        else { return false }
+        let roots: [String] = MachineTable.sharedRoots(of: machine, state.servers[savedState.server]?.facts)
+        let step: MachineStep = machine.awaitResume(sharedRoots: roots, state.directory)
+        state.machines.commit(step, &state.context)
+        return true
     }
 
     /// Ends the task.
@@ -236,7 +272,10 @@ enum SnapshotKeeper {
         }
         state.storage.store(ended)
         state.machines.touch(machine.id, at: state.appliedIndex)
-        let resume = notResumed.map { Message.snapshotNotResumed(vm: machine.name, cause: $0) } ?? .empty
+        var resume: Message = notResumed.map { Message.snapshotNotResumed(vm: machine.name, cause: $0) } ?? .empty
+        if notResumed != nil, awaitResume(of: machine.id, &state) {
+            resume = .sequence([.snapshotResumeWillRepeat(vm: machine.name), resume])
+        }
         let cause = Message.sequence([result, failure == nil ? differences : .empty, resume]).bounded
         let kind: PoolEventKind = failure != nil ? .snapshotFailed : target == nil ? .snapshotCreated : .machineRolledBack
         state.context.note(machine, kind, cause, for: state.tasks[task]?.principal)

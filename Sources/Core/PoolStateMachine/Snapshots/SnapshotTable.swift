@@ -106,6 +106,7 @@ extension PoolState {
         guard snapshot.work?.stage == .toResume, let machine = machines[snapshot.machine], let server = machine.savedState?.server,
             !directory[server].isHeard, servers[server]?.death == nil, servers[server]?.isRemoved == false
         else { return false }
+        if context.decides(by: .snapshotKeepsGuestWanted), RestartForm.hasLostServer(machine, self) { return false }
         return decidePlacement(for: machine).chosen == nil
     }
 }

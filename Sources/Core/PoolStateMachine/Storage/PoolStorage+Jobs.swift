@@ -1,5 +1,5 @@
 import MachineLifecycle
-import PoolModel
+package import PoolModel
 
 // The choice of a server for each job on the pool's storage. A job stays with its server until the session of that server has ended. An
 // unreachable server may still work on the files, and could give an old volume a name that a new one has by now.
@@ -129,6 +129,8 @@ extension PoolStorage {
         _ job: StorageJob, to preferred: ServerID?, among able: [Server], _ pool: StorageSurroundings, _ context: inout ApplyContext
     ) {
         let jobs = content.jobs
+        let sound: [Server] = context.decides(by: .jobsAvoidSilentStorage) ? reaching(job, among: able, pool) : []
+        let able: [Server] = sound.isEmpty ? able : sound
         // Of several smallest elements, `min` returns the first.
         let chosen = able.first { $0.id == preferred } ?? able.min { jobs.count(on: $0.id) < jobs.count(on: $1.id) }
         var assigned = job
@@ -136,6 +138,23 @@ extension PoolStorage {
         if chosen != nil { assigned.attempt += 1 }
         store(assigned)
         context.setTask(job.id, chosen == nil ? .waiting : .running, cause: cause(of: assigned, on: chosen, pool))
+    }
+
+    /// Those of the servers on which no repository of the present step hangs.
+    private func reaching(_ job: StorageJob, among able: [Server], _ pool: StorageSurroundings) -> [Server] {
+        guard able.contains(where: { $0.facts?.failedChecks.silent.isEmpty == false }) else { return able }
+        let needed: [Repository] = needs(of: job, pool).repositories
+        return able.filter { server in !needed.contains { server.waits(for: $0.place) } }
+    }
+
+    /// Whether the server of a job has lost a repository of the present step, and another server could do that step.
+    ///
+    /// The client of an upload is bound to its server, and a move ends in its own way.
+    fileprivate func isStranded(_ job: StorageJob, on server: Server, _ pool: StorageSurroundings) -> Bool {
+        if case .make(_, .upload) = job.subject { return false }
+        let needs: JobNeeds = needs(of: job, pool)
+        guard job.moveStep == nil, !needs.isPreparation, !needs.repositories.allSatisfy({ server.reaches($0.place) }) else { return false }
+        return !reaching(job, among: servers(meeting: needs, pool), pool).isEmpty
     }
 
     private mutating func store(_ job: StorageJob) { change { $0.jobs.store(job) } }
@@ -198,7 +217,8 @@ extension PoolStorage {
         for var job in jobs(on: server) {
             // No machine starts while its disks are copied. On another server, the copy would begin again and delay the failover.
             if let task = context.tasks[job.id], task.kind == .export, job.subject.source != nil,
-                task.machine.flatMap({ pool.machines[$0] })?.waitsForStart == true
+                task.machine.flatMap({ pool.machines[$0] })?.waitsForStart == true,
+                job.failure == nil || !context.decides(by: .restartEndsCopies)
             {
                 (job.isCancelled, job.failure) = (true, job.isCancelled ? nil : .exportLostServer)
             } else if job.isSnapshot, !job.isCancelled, delaysStart(job, pool) {
@@ -283,6 +303,15 @@ extension PoolStorage {
         guard job.attempt > 0 else { return endStep(of: cancelled, .cancelled, pool, &context) }
         store(cancelled)
         context.setTask(job.id, job.server == nil ? .waiting : .running, cause: .taskBeingCancelled)
+    }
+}
+
+extension PoolState {
+    /// Whether the server of a job should give it up, so that a server with working storage gets it. Only that server knows when its
+    /// operation has ended (fencing: storage jobs).
+    package func isStranded(_ job: StorageJob) -> Bool {
+        guard let server = job.server.flatMap({ servers[$0] }), !reachesEverything(server) else { return false }
+        return context.decides(by: .jobsAvoidSilentStorage) && storage.isStranded(job, on: server, surroundings)
     }
 }
 

@@ -35,7 +35,7 @@ extension PoolView {
 
     /// Whether a failure would leave a machine with a protected placement off, because no other server can take it.
     package func awaitsSpare(_ machine: VirtualMachine) -> Bool {
-        machine.isProtected && !SpareSearch(for: machine, state).succeeds(in: state)
+        machine.isProtected && !SpareSearch(nowFor: machine, state).succeeds(in: state)
     }
 
     /// The reason why machines of a silent server will not start elsewhere, although they should be protected. Nil if there is none.

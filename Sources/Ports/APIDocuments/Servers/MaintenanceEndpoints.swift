@@ -124,6 +124,7 @@ package struct StayingMachineDocument: APIObject {
     package var cause: String
     package var remedy: RemedyDocument?
     package var canRestart: Bool
+    package var staysOff: Bool?
 
     package static let schema = SchemaNotes(
         "StayingMachine", "A virtual machine that cannot leave its server.",
@@ -131,10 +132,15 @@ package struct StayingMachineDocument: APIObject {
             Field("name", "The name of the virtual machine."),
             Field("cause", "The reason, in whole sentences."),
             Field("remedy", "The advice that follows `cause`. Absent if there is none."),
-            Field("canRestart", "Whether a rolling reboot with `shutDown` would shut the machine down and start it again."),
+            Field(
+                "canRestart",
+                "Whether a rolling reboot with `shutDown` would shut the machine down and, without `staysOff`, start it again."),
+            Field(
+                "staysOff", "True if the guest is paused or has ended. The machine then stays off after that shutdown. Absent otherwise."),
         ])
 
-    package init(name: String, cause: String, remedy: RemedyDocument?, canRestart: Bool) {
+    package init(name: String, cause: String, remedy: RemedyDocument?, canRestart: Bool, staysOff: Bool = false) {
+        self.staysOff = staysOff ? true : nil
         self.name = name
         self.cause = cause
         self.remedy = remedy

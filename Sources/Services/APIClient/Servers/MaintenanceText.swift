@@ -27,7 +27,8 @@ package enum MaintenanceText {
             text += server.leaving.filter { !$0.isLive }.map { "   \($0.name) is paused during its migrations." }
             text += server.leaving.filter { $0.repository != nil }.map { "   The disks of \($0.name) are copied there and back." }
             text += server.staying.map { machine in
-                let fate = mayShutDown && machine.canRestart ? "is shut down, and started again" : "cannot leave"
+                let shutdown: String = machine.staysOff == true ? "is shut down, and stays off" : "is shut down, and started again"
+                let fate = mayShutDown && machine.canRestart ? shutdown : "cannot leave"
                 return "   \(machine.name) \(fate). \(machine.cause)"
             }
         }

@@ -156,9 +156,12 @@ struct LiveSurroundings: Equatable, Sendable {
     private let templates: [TemplateID: LogIndex]
     /// A revoked account has an empty name.
     private var owners: [AccountID: String] = [:]
+    /// The protected machines that no other server could take. That changes with the starts of other machines, and with rules.
+    private var withoutSpare: Set<VirtualMachineID> = []
 
     init(_ state: PoolView) {
         self.init(withoutOwners: state)
+        for stored in state.storedMachines where state.awaitsSpare(stored.machine) { withoutSpare.insert(stored.machine.id) }
         for owner in state.storedMachines.compactMap(\.machine.owner) { add(owner, state) }
         for volume in state.volumes {
             if let owner = volume.owner { add(owner, state) }
@@ -181,6 +184,7 @@ struct LiveSurroundings: Equatable, Sendable {
     var withoutOwners: LiveSurroundings {
         var rest = self
         rest.owners = [:]
+        rest.withoutSpare = []
         return rest
     }
 

@@ -18,7 +18,8 @@ struct MachineWarnings {
         case .changeDevice(let change): return ofUsedDisks(change.disks.added(to: machine.requirements.disks)) + ofDevice(change)
         case .change(let change):
             let added = change.configuration?.requirements.disks.added(to: machine.requirements.disks) ?? []
-            return ofUsedDisks(added) + ofSavedDisks(change.nextStart)
+            let stay: Message? = change.preferredServers.flatMap { state.warning(ofPreferring: $0, for: machine) }
+            return ofUsedDisks(added) + ofSavedDisks(change.nextStart) + [stay].compactMap(\.self)
         case .start where machine.protection == .on && !machine.requirements.devices.isEmpty:
             guard let reason = state.obstacleToProtection(of: machine) else { return [] }
             return [.protectionRefused(vm: machine.name, reason: reason)]
