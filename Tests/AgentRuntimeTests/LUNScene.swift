@@ -59,17 +59,17 @@ final class LUNScene: PoolGateway, VolumePort {
         return outcome
     }
 
-    private func finish(_ command: PoolCommand, with findings: StorageFindings) throws {
+    private func finish(_ command: PoolCommand, with findings: StorageFindings, in session: SessionNumber = SessionNumber(1)) throws {
         guard case .done(.task(let job)) = apply(command) else { throw FakePast.Unexpected() }
-        apply(.storageReported(job, server: Self.server, session: SessionNumber(1), attempt: 1, .done(findings)), by: .server(Self.server))
+        apply(.storageReported(job, server: Self.server, session: session, attempt: 1, .done(findings)), by: .server(Self.server))
     }
 
     /// Makes a machine with a disk on the LUN, and places it.
-    func startMachine() throws -> DomainSpecification {
+    func startMachine(in session: SessionNumber = SessionNumber(1)) throws -> DomainSpecification {
         let repository = try #require(state.repositories.values.first)
         let disk = VolumeDefinition(
             name: try #require(VolumeName("web")), kind: .disk, repository: .numbered(repository.id), origin: .empty(Mebibytes(100)))
-        try finish(.createVolume(disk), with: StorageFindings(size: Mebibytes(100)))
+        try finish(.createVolume(disk), with: StorageFindings(size: Mebibytes(100)), in: session)
         let disks = state.volumes.values.map { MachineDisk(Self.place.path(of: $0.file)) }
         let definition = MachineDefinition(
             name: try #require(VirtualMachineName("web")), uuid: UniqueIdentifier(high: 5, low: 5), configuration: "name='web'",
@@ -86,7 +86,8 @@ final class LUNScene: PoolGateway, VolumePort {
 
     func context() -> AnswerContext {
         AnswerContext(
-            answeredBy: Self.server, mastership: MastershipStatus(isMaster: true, master: nil, term: Term(1)), index: .zero, age: nil)
+            answeredBy: Self.server, mastership: MastershipStatus(isMaster: true, master: Self.server, term: Term(1)), index: .zero,
+            age: nil)
     }
 
     func read<Value: Sendable>(_ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value)

@@ -72,7 +72,9 @@ struct OwnershipTests {
         let slots = world.place.path(of: SlotVolume.name)
         try Data("beat 1".utf8).write(to: URL(fileURLWithPath: slots))
         let other = world.fixture.storage(pool: 9) { settings in
-            settings.waitForBeats = { if isAlive { _ = FileManager.default.createFile(atPath: slots, contents: Data("beat 2".utf8)) } }
+            settings.waitForBeats = {
+                if isAlive { _ = FileManager.default.createFile(atPath: slots, contents: Data("beat \(UUID())".utf8)) }
+            }
         }
 
         let result = await world.perform(.takeOver(world.place, isKnown: false), 2, by: other)

@@ -125,6 +125,9 @@ protocol StorageEngine: Sendable {
     /// See `VolumePort.probe`.
     func probe() throws(StorageStop)
 
+    /// The place of the servers' marks. Only storage that can be shared has one.
+    func markArea() throws(StorageStop) -> MarkArea
+
     /// Like `delete`, for a volume that is purged next. So it needs no room in the bin.
     func deleteCopy(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool
 

@@ -5,7 +5,7 @@ import Synchronization
 /// The storage of this server that has the disks of virtual machines.
 package final class VolumeStorage: VolumePort {
     private static let binPause: Duration = .seconds(3_600)
-    private static let listTime: Duration = .seconds(60)
+    static let listTime: Duration = .seconds(60)
     /// The searches for missing files that one repository may have at once. A server that hangs must not collect threads.
     private static let mostSearches = 4
     /// The size of one text, and of all texts of one call.
@@ -216,14 +216,15 @@ package final class VolumeStorage: VolumePort {
         }
     }
 
-    private func ask<Value: Sendable>(
-        _ place: RepositoryPlace, _ work: @escaping @Sendable (any StorageEngine) throws(StorageStop) -> Value
+    func ask<Value: Sendable>(
+        _ place: RepositoryPlace, within time: Duration = listTime,
+        _ work: @escaping @Sendable (any StorageEngine) throws(StorageStop) -> Value
     ) async throws(VolumeError) -> Value {
         let engine = engine(for: place)
         let held = await active.hold([], in: place)
         defer { active.release(held) }
         do throws(StorageStop) {
-            return try await questions.of([place.location]).ask(within: Self.listTime) { () throws(StorageStop) in try work(engine) }
+            return try await questions.of([place.location]).ask(within: time) { () throws(StorageStop) in try work(engine) }
         } catch { throw error.failure }
     }
 

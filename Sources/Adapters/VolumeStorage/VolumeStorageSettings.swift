@@ -7,8 +7,8 @@ import ServerEnvironment
 package struct VolumeStorageSettings: Sendable {
     /// The limit for all copies, uploads and downloads of this server together, and for each import. Running machines use the same disks.
     package var copyBytesPerSecond: Int64 = 100 << 20
-    /// Blocks for the time in which a living server writes several beats.
-    package var waitForBeats: @Sendable () -> Void = { sleep(3) }
+    /// Blocks for the time in which a living server writes several beats, or a mark.
+    package var waitForBeats: @Sendable () -> Void = { sleep(5) }
     /// The time that a deleted volume stays in the bin.
     package var binTime: Duration = .seconds(24 * 3_600)
     /// The pool's time, for stamps.

@@ -137,6 +137,7 @@ extension WireServerState {
         if state.maintenance != ServerMaintenance() { maintenance = WireServerMaintenance(state.maintenance) }
         isRemoved = state.isRemoved
         unmanagedDomains = state.unmanagedDomains.map { WireUnmanagedDomain($0) }
+        oldCopies = state.oldCopies.map { WireOldCopy($0) }
         joinedAtMilliseconds = state.joinedAt.milliseconds
         changedAt = state.changedAt.number
     }
@@ -158,6 +159,7 @@ extension WireServerState {
         state.maintenance = try maintenance.model()
         state.isRemoved = isRemoved
         state.unmanagedDomains = unmanagedDomains.map(\.model)
+        state.oldCopies = oldCopies.map(\.model)
         state.joinedAt = PoolTime(milliseconds: joinedAtMilliseconds)
         state.changedAt = LogIndex(changedAt)
         return state

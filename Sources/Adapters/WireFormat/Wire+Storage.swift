@@ -109,6 +109,8 @@ extension WireRepositoryRequest {
         case .overcommit(let percent): overcommitPercent = Int64(percent)
         case .emptyBin: emptyBin = true
         case .compared(let newer): compared = .with { $0.machines = newer.map(\.number) }
+        case .marked(let report): marked = WireMarkReport(report)
+        case .accept(let server): accept = .with { wire in if let server { wire.server = WireField.text(server) } }
         case .source(let new): source = WireStorageSource(new)
         case .lock(let server, let session):
             lock.server = server.number
@@ -126,6 +128,8 @@ extension WireRepositoryRequest {
         case .overcommitPercent(let percent): return .overcommit(percent: Int(clamping: percent))
         case .emptyBin: return .emptyBin
         case .compared(let wire): return .compared(newer: wire.machines.map { VirtualMachineID($0) })
+        case .marked(let wire): return .marked(try wire.model())
+        case .accept(let wire): return .accept(wire.hasServer ? try WireField.member(wire.server) : nil)
         case .source(let wire): return .source(try wire.model())
         case .lock(let wire): return .lock(try WireField.server(wire.server, "lock.server"), SessionNumber(wire.session))
         case .unlock(let wire): return .unlock(try WireField.server(wire.server, "unlock.server"), takenAt: LogIndex(wire.takenAt))

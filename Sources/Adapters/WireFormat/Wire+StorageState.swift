@@ -54,6 +54,8 @@ extension WireRepositoryState {
         overcommitPercent = Int64(repository.overcommitPercent)
         if let index = repository.recoveredAt { recoveredAt = index.number }
         outdatedMachines = repository.outdatedMachines.map(\.number)
+        if let known = repository.mark { mark = WireRepositoryMark(known) }
+        strayMachines = repository.strayMachines.map(\.number)
         if let known = repository.source { source = WireStorageSource(known) }
         if let held = repository.lock {
             lock.server = held.server.number
@@ -69,6 +71,8 @@ extension WireRepositoryState {
         if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
         repository.recoveredAt = hasRecoveredAt ? LogIndex(recoveredAt) : nil
         repository.outdatedMachines = outdatedMachines.map { VirtualMachineID($0) }
+        if hasMark { repository.mark = try mark.model() }
+        repository.strayMachines = strayMachines.map { VirtualMachineID($0) }
         if hasSource { repository.source = try source.model() }
         if hasLock {
             repository.lock = RepositoryLock(server: try WireField.server(lock.server, "lock.server"), takenAt: LogIndex(lock.takenAt))

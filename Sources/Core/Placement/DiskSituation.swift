@@ -12,6 +12,10 @@ package struct DiskSituation: Hashable, Sendable {
     package let neededRoots: [String]
     /// The disks that are volumes of the pool. No other rule about the place of a disk applies to them.
     package let volumes: [VolumeDisk]
+    /// The servers that see an old copy of one of the repositories.
+    package var oldCopies: [ServerID: RepositoryName] = [:]
+    /// The repository on an old copy of which the machine has run.
+    package var strayedFrom: RepositoryName?
 
     package init(
         folders: [RepositoryPlace] = [], home: DiskHome? = nil, holders: [DiskHolder] = [], neededRoots: [String] = [],
@@ -158,6 +162,8 @@ extension PlacementRefusal {
         case .volumeIncomplete(let volume, let defect): return defect.remedy(for: volume)
         case .repositoryNotSeen(let repository, _):
             return .mountRepository(repository: repository)
+        case .oldCopy(let repository): return .acceptOrMountRepository(repository: repository)
+        case .ranOnOldCopy(let repository): return .settleStrayMachine(vm: machine, repository: repository)
         case .storageNotMounted(let root):
             return .mountRoot(path: root, vm: machine)
         default: return nil
@@ -193,6 +199,8 @@ extension PlacementPlanner {
         on server: ServerID, at place: Int, _ facts: ServerFacts, _ question: PlacementQuestion
     ) -> PlacementRefusal? {
         let isMounted = { (root: String) in facts.storageRoots.contains { $0.path == root && $0.isShared } }
+        if let repository = question.disks.strayedFrom { return .ranOnOldCopy(repository) }
+        if let repository = question.disks.oldCopies[server] { return .oldCopy(repository) }
         if let refusal = refusalOfVolumes(on: server, question.disks) { return refusal }
         if let missing = question.disks.neededRoots.first(where: { !isMounted($0) }) { return .storageNotMounted(root: missing) }
         // A migration is refused earlier if a disk is not shared.

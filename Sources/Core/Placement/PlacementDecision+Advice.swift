@@ -124,7 +124,7 @@ extension PlacementRefusal {
         case .withoutRole:
             return .addServerWithRole
         case .notPreferred, .leftOut, .runsThere, .runsUnmanaged, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
-            .repositoryNotSeen, .storageNotMounted:
+            .repositoryNotSeen, .storageNotMounted, .oldCopy, .ranOnOldCopy:
             return nil
         }
     }

@@ -36,7 +36,7 @@ extension PlacementRefusal {
         // These name only servers, and the machine itself.
         case .runsUnmanaged, .notPreferred, .leftOut, .inMaintenance, .lost, .stopped, .joining, .dead, .withoutRole, .savedStateNotReached,
             .processorDiffers, .runsThere, .hypervisorOlder, .storageNotShared, .diskElsewhere, .diskServerUnknown, .domainTypeNotSupported,
-            .volumeIncomplete, .repositoryNotSeen, .cannotProtect, .device,
+            .volumeIncomplete, .repositoryNotSeen, .cannotProtect, .device, .oldCopy, .ranOnOldCopy,
             .storageNotSeen, .storageNotMounted, .bridgeMissing, .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk:
             self
         }

@@ -80,6 +80,7 @@ package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
     case volumeIncomplete = "volume-incomplete"
     case domainTypeNotSupported = "domain-type-not-supported"
     case storageNotSeen = "storage-not-seen"
+    case oldCopy = "old-copy"
     case bridgeMissing = "bridge-missing"
     case deviceUnavailable = "device-unavailable"
     case cannotProtect = "cannot-protect"
@@ -123,6 +124,10 @@ package enum PlacementRefusal: Hashable, Sendable {
     case volumeIncomplete(VolumeName, VolumeDefect)
     /// One of the disks is a volume of a repository that the server does not see.
     case repositoryNotSeen(RepositoryName, path: String)
+    /// The server's storage lacks the mark of one of the repositories.
+    case oldCopy(RepositoryName)
+    /// The machine has run on such storage.
+    case ranOnOldCopy(RepositoryName)
     case domainTypeNotSupported(DomainType)
     case storageNotSeen(path: String)
     /// The server has not mounted the network storage on which the machine ran.
@@ -160,6 +165,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .volumeIncomplete: .volumeIncomplete
         case .domainTypeNotSupported: .domainTypeNotSupported
         case .storageNotSeen, .storageNotMounted, .repositoryNotSeen: .storageNotSeen
+        case .oldCopy, .ranOnOldCopy: .oldCopy
         case .bridgeMissing: .bridgeMissing
         case .device: .deviceUnavailable
         case .cannotProtect: .cannotProtect
@@ -206,6 +212,8 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .diskInUse(let holder): .diskIsInUse(path: holder.path, holder: holder.message)
         case .volumeIncomplete(let volume, let defect): .volumeIsDefective(volume: volume, defect: defect.message)
         case .repositoryNotSeen(let repository, let path): .lacksRepository(repository: repository, path: path)
+        case .oldCopy(let repository): .seesOldCopy(repository: repository)
+        case .ranOnOldCopy(let repository): .lacksWritesOfCopy(repository: repository)
         case .domainTypeNotSupported(let type): .lacksDomainType(type: type)
         case .storageNotSeen(let path): .diskOutsideStorage(path: path)
         case .storageNotMounted(let root): .lacksMount(path: root)

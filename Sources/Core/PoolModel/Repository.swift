@@ -104,6 +104,10 @@ package struct Repository: Hashable, Sendable {
     package var recoveredAt: LogIndex?
     /// The machines whose description here is newer than the pool's state, by number. They wait for an operator.
     package var outdatedMachines: [VirtualMachineID] = []
+    /// The newest mark that the log has. Nil for local storage, and before the first use.
+    package var mark: RepositoryMark?
+    /// The machines that have run on an old copy, by number. They go nowhere until an operator has chosen the storage.
+    package var strayMachines: [VirtualMachineID] = []
 
     package var connection: StorageConnection? { source.map { StorageConnection(location: place.location, source: $0) } }
     package var takesDisks: Bool { source?.kind.takesDisks ?? true }

@@ -121,7 +121,7 @@ extension PoolCommand {
         case .backup(.begin(.backUp(_, _, _, readsAll: true), _)): 2
         case .backup(.report(let report, _)): report == report.inFormat1 ? 1 : 2
         case .storageReported(_, _, _, _, .done(let findings)): findings.backup == findings.backup?.inFormat1 ? 1 : 2
-        case .repository(_, .compared), .restore(.despiteLock): 2
+        case .repository(_, .compared), .repository(_, .marked), .repository(_, .accept), .restore(.despiteLock): 2
         case .restore(.create(let creation, let details)): ([creation] + details).map(\.minimumFormat).max() ?? 1
         default: newVolumes.contains { $0.origin.lineage != nil } ? 2 : 1
         }

@@ -28,6 +28,8 @@ package struct Server: Hashable, Sendable {
     package var maintenance = ServerMaintenance()
     /// The unmanaged domains that the server reported last, sorted by machine. The list is kept while the server is unreachable.
     package var unmanagedDomains: [UnmanagedDomain] = []
+    /// Sorted by repository. An entry ends only when the server finds the recorded mark, so it outlasts a reboot.
+    package var oldCopies: [OldCopy] = []
     /// Whether the server was removed. The pool keeps the name and number of a removed server, so that it never reuses the number and can
     /// inform the server.
     package var isRemoved = false

@@ -1,4 +1,5 @@
 /// The hidden volume that has the slots of high availability on block storage. The slots come first, then the mark, then the probes.
+/// The last mebibyte has the `RepositoryMark` of each server.
 package enum SlotVolume {
     package static let name = ".ovm-leases"
     package static let bytes: Int64 = 4 << 20

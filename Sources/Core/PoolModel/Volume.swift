@@ -283,6 +283,10 @@ package enum RepositoryRequest: Hashable, Sendable {
     case unlock(ServerID, takenAt: LogIndex)
     /// A server has compared the descriptions with a recovered pool. These machines have a newer vm.cfg there.
     case compared(newer: [VirtualMachineID])
+    /// A server has looked for the mark, or has renewed it.
+    case marked(MarkReport)
+    /// Continues with the storage that a server sees, also if that is an old copy. Nil if all working servers see the same.
+    case accept(MemberReference?)
     /// Takes the repository out of the pool. Its files stay. Refused while a virtual machine or a job uses a volume of it.
     case remove
 }

@@ -28,10 +28,13 @@ struct ChangedDecision: Sendable {
     /// An automatic start avoids a server that reports a fault of the machine's repositories.
     static let startAvoidsFaultyStorage: ChangedDecision = ChangedDecision(format: 2)
 
+    /// Servers write marks into shared repositories, and the log records them.
+    static let repositoriesHaveMarks: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
-        .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage,
+        .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks,
     ]
 
     /// The first format with the new decision.

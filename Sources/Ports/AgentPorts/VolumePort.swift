@@ -230,6 +230,8 @@ package struct VolumeError: Error, Hashable, Sendable {
         case full
         /// Another computer does not answer, or is busy. A later attempt may succeed.
         case interrupted
+        /// This server sees an old copy of the repository, or cannot prove the contrary.
+        case oldCopy
         case other
     }
 

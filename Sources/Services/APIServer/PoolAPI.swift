@@ -96,6 +96,7 @@ package final class PoolAPI: Sendable {
         PoolRestoreHandlers.routes,
         RehearsalHandlers.routes,
         RepositoryFileHandlers.routes,
+        OldCopyHandlers.routes,
         RepositoryHandlers.routes,
         RestoreHandlers.routes,
         RuleHandlers.routes,

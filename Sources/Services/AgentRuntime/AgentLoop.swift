@@ -79,8 +79,10 @@ package actor AgentLoop {
     /// - Throws: `AgentHalt` if the agent must not run again until an operator acts.
     package func run() async throws {
         change { core, _ in core.start() }
+        let copies: CopyGuard? = makeCopyGuard()
         let outcome = await withDiscardingTaskGroup(returning: AgentEnd.self) { group in
-            group.addTask { await self.serveCalls() }
+            group.addTask { await self.serveCalls(copies) }
+            group.addTask { await copies?.keeper.follow() }
             group.addTask { await self.followHypervisor() }
             group.addTask { await self.followHolder() }
             group.addTask { await self.readFacts() }
@@ -342,8 +344,15 @@ package actor AgentLoop {
         ports.writes.map { WriteReporter(server: core.identity.server, pool: self, hypervisor: ports.hypervisor, port: $0) }
     }
 
-    private nonisolated func serveCalls() async {
-        let (ports, disks) = (self.ports, await diskGuard)
+    private func makeCopyGuard() -> CopyGuard? {
+        guard let storage = ports.marks else { return nil }
+        let keeper: MarkKeeper = MarkKeeper(
+            server: core.identity.server, run: core.identity.run, pool: self, storage: storage, clock: ports.poolClock ?? ports.clock)
+        return CopyGuard(keeper: keeper, pool: self, storage: storage)
+    }
+
+    private nonisolated func serveCalls(_ copies: CopyGuard?) async {
+        let (ports, disks) = (self.ports, await diskGuard?.guarding(copies))
         let writes = await writeReporter
         let lingering = LingeringDomains()
         await withDiscardingTaskGroup { group in

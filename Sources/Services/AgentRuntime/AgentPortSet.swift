@@ -22,6 +22,8 @@ package struct AgentPortSet: Sendable {
     package var backups: (any BackupPort)?
     /// Nil if this server records no writes of guests.
     package var writes: (any WriteRecordPort)?
+    /// Nil if this server has no storage that can be shared.
+    package var marks: (any RepositoryMarkPort)?
     /// Nil if this server has no lease holder. It then protects no machine.
     package let holder: (any HolderPort)?
     package let slots: (any SlotPort)?

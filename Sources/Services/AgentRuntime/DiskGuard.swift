@@ -22,10 +22,23 @@ struct DiskGuard: Sendable {
     /// The time between two looks at storage for which a start waits.
     var retryPause = Duration.seconds(2)
 
+    var copies: CopyGuard?
+
+    func guarding(_ copies: CopyGuard?) -> DiskGuard {
+        var whole: DiskGuard = self
+        whole.copies = copies
+        return whole
+    }
+
     var activation: VolumeActivation { VolumeActivation(server: server, pool: pool, volumes: volumes) }
 
     /// Returns the result of a call that must not be carried out. Nil if it may be. `DomainMover` asks for a migration itself.
     func refusal(of call: OutsideCall) async -> AgentInput? {
+        if case .store(let attempt, _, _) = call {
+            do throws(VolumeError) { try await copies?.admit(job: attempt.job, in: state()) } catch {
+                return .storageEnded(attempt, .failed(cause: .foreign(error.message)))
+            }
+        }
         switch call {
         case .perform(let id, let operation):
             do throws(VolumeError) { try await claimDisks(of: operation) } catch {
@@ -63,12 +76,15 @@ struct DiskGuard: Sendable {
             // A disk that travels gets its device when it arrives.
             let travelling = Set(transfer.disks.flatMap { [$0.original.path, $0.copy.path] })
             let staying = specification.requirements.disks.filter { !travelling.contains(StoragePath.normalized($0.path)) }
+            try await copies?.receive(staying, transfer, in: state())
             try await activation.activate(staying, forNew: nil, isArriving: true, in: try await state())
+        case .sendDomain(_, let transfer): try await copies?.release(transfer.machine, in: state())
         case .changeDevice(_, let change, _) where change.kind == .attachDisk || change.kind == .insertMedium:
             let state = try await state()
             for machine in state.machines(on: server).compactMap({ state.machines[$0] }) where machine.deviceChange?.operation == change {
                 let added = machine.openDisks.added(to: machine.requirements.disks)
                 try await claim(added, of: machine.id, in: state)
+                try await copies?.admit(added, in: state)
                 try await activation.activate(added, forNew: machine, in: state)
             }
         default: break
@@ -85,7 +101,9 @@ struct DiskGuard: Sendable {
             do throws(VolumeError) {
                 try await probeRepositories(of: specification, in: state)
                 try await claim(disks, of: specification.ownership.machine, in: state)
-                return try await activation.activate(disks, forNew: starting(specification, in: state), in: state)
+                let new: VirtualMachine? = starting(specification, in: state)
+                if new == nil { try await copies?.readmit(disks, in: state) } else { try await copies?.admit(disks, in: state) }
+                return try await activation.activate(disks, forNew: new, in: state)
             } catch {
                 let homes = disks.compactMap { state.volumes.at($0.path) }.compactMap { state.repositories[$0.repository] }
                 let places = homes.filter { $0.source != nil }.map(\.place)
@@ -154,7 +172,9 @@ struct DiskGuard: Sendable {
             if let volume = state.volumes.at(path), let place = state.repositories[volume.repository]?.place {
                 isPlain = !place.kind.hasFiles || target.repository == place.identity && target.file == volume.file
             } else {
-                let homes = folders.filter { StoragePath.isBelow(path, $0.location) && state.servers[server]?.sees($0.identity) == true }
+                let homes = folders.filter {
+                    StoragePath.isBelow(path, $0.location) && state.servers[server]?.sighting(of: $0.identity) != nil
+                }
                 isPlain = homes.isEmpty || folders.contains { $0.identity == target.repository }
             }
             guard !isPlain else { continue }

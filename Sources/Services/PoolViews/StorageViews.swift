@@ -8,6 +8,7 @@ import VMConfigFile
 /// The status of a repository, as the query port shows it.
 package enum RepositoryStatusWord: String, CaseIterable {
     case preparing, ready, unreachable
+    case oldCopy = "old-copy"
 }
 
 /// The status of a volume, as the query port shows it.
@@ -35,7 +36,9 @@ extension RepositoryDocument {
     package init(_ repository: Repository, _ state: PoolView) {
         let space = state.space(of: repository)
         let measured = space?.isMeasured == true ? space : nil
-        let status: RepositoryStatusWord = repository.job != nil ? .preparing : state.isUnreachable(repository) ? .unreachable : .ready
+        let holders: [Server] = state.servers(withOldCopyOf: repository).sorted { $0.name < $1.name }
+        let lost: RepositoryStatusWord = holders.contains { $0.isSessionOpen && $0.isReachable } ? .oldCopy : .unreachable
+        let status: RepositoryStatusWord = repository.job != nil ? .preparing : state.isUnreachable(repository) ? lost : .ready
         self.init(
             name: repository.name.text, id: repository.id.number, kind: repository.place.kind.rawValue,
             location: repository.place.location, identity: repository.place.identity.description, status: status.rawValue,
@@ -45,11 +48,24 @@ extension RepositoryDocument {
         allocatedMiB = space?.allocated.count
         overcommitPercent = repository.overcommitPercent
         binMiB = space?.binned.count
+        oldCopies = holders.isEmpty ? nil : holders.compactMap { OldCopyDocument(of: repository, on: $0) }
+        let strays: [String] = repository.strayMachines.compactMap { state.machine($0)?.name }.sorted().map(\.text)
+        strayMachines = strays.isEmpty ? nil : strays
         guard state.isComplete, let known = repository.source else { return }
         source = known.description
         portals = known.kind == .san && !known.hosts.isEmpty ? known.hosts : nil
         lockedBy = repository.lock.flatMap { state.server($0.server)?.name.text }
         connections = StorageConnectionDocument.all(to: known, at: repository.place.location, state)
+    }
+}
+
+extension OldCopyDocument {
+    /// Nil if the server has no old copy of the repository.
+    package init?(of repository: Repository, on server: Server) {
+        guard let copy = server.oldCopy(of: repository.place.identity) else { return nil }
+        self.init(
+            server: server.name.text, writtenAt: copy.writtenAt.map { APITime(milliseconds: $0.milliseconds) },
+            isAccepted: copy.acceptedIn == server.session)
     }
 }
 

@@ -143,6 +143,7 @@ const STORAGE_STATUSES = {
   deleting: ["Deleting", "busy", "busy"],
   preparing: ["Preparing", "busy", "busy"],
   unreachable: ["Unreachable", "error", "bad"],
+  "old-copy": ["Only old copies", "error", "bad"],
   missing: ["Missing", "error", "bad"],
   failed: ["Failed", "error", "bad"],
 };

@@ -9,6 +9,7 @@ import { attempt } from "./confirmation.js";
 import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
 import { useConfirmation } from "./host-settings.js";
 import { networkOption, useNetworks } from "./network-parts.js";
+import { AcceptDialog, hasChoice } from "./old-copies.js";
 import { GroupField } from "./owner-fields.js";
 import { ConnectionsDialog, SourceDialog } from "./storage-source.js";
 import { PAGE_ROWS, Table } from "./table.js";
@@ -242,6 +243,7 @@ export function RepositoryMenu({ repository, isHidden }) {
   const remove = () => request("DELETE", `/repositories/${part(repository.name)}`);
   /** @type {MenuItems} */
   const items = [
+    hasChoice(repository) && ["Accept a copy", "storage", () => setShown([AcceptDialog])],
     ["Deleted disks", "trash", () => setShown([BinDialog])],
     ["Check files", "done", () => setShown([CheckDialog])],
     ["Rename", "edit", () => setShown([RenameDialog])],

@@ -80,6 +80,21 @@ class Turn(Conditions):
         self.server.control(endGuest={"domain": domain, "_1": how})
         self.expect(f"{machine} to run after its {how}", lambda: any(machine in running_on(server) for server in self.all), seconds)
 
+    def end_copy(self):
+        """All servers get the same storage again. If guests have written to the copy, an operator has to accept that storage."""
+        def is_settled():
+            found = self.site.ask("GET", "/v1/repositories/main")
+            if "oldCopies" in found or "strayMachines" in found:
+                self.site.ovm("storage", "accept", "main")
+                return False
+            return len(found["servers"]) == len(self.all)
+
+        self.end_all()
+        wait("all servers to be active", self.site.are_servers_active, 180)
+        # A server with guests looks at the mark every 3 s.
+        time.sleep(8)
+        wait("the pool to use the storage again", is_settled)
+
     def fill_disks(self, servers):
         before = {server: server.count_halts() for server in servers}
         self.begin(servers, "disk-full")
@@ -181,6 +196,7 @@ def copied_share(turn):
     time.sleep(15)
     turn.hold(turn.long + 5, turn.one, "network-cut")
     wait("all servers to be active", turn.site.are_servers_active)
+    turn.end_copy()
 
 
 @case
@@ -194,6 +210,7 @@ def copy_in_outage(turn):
     turn.begin(turn.all, "agent-killed")
     turn.end(turn.others, "main-lost", "agent-killed")
     time.sleep(turn.long + 15)
+    turn.end_copy()
 
 
 @case

@@ -107,6 +107,10 @@ class TruthTests(unittest.TestCase):
         for bar, expected in (([host(20, "alpha", "barred")], []), ([], ["false-status"])):
             self.finds(expected, isolated(10, 50, ALL), sent, bar, says(20, 50, "Frozen", master=None))
 
+    def test_no_guest_goes_to_an_old_copy(self):
+        for server, expected in (("charlie", []), ("bravo", ["old-copy"])):
+            self.finds(expected, broken(20, 60, [server], "main-copied"), power_cut(30), started(45))
+
     def test_a_protected_machine_runs_again_as_soon_as_it_can(self):
         self.finds([], power_cut(30), started(45))
         self.finds(["not-protected"], power_cut(30), started(70))

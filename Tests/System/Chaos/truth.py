@@ -5,7 +5,7 @@ from world import RECONNECT, SECOND, lasting, prolong, spans, union
 
 # A master thaws a server at once. So "Frozen" with a master is checked if it occurs, but no run must reach it.
 ROWS = ["Running", "Running, without a master", "Frozen, without a master", "Protected", "one server may fail",
-        "no harm: a guest ends", "no harm: a freeze begins", "no harm: a freeze ends"]
+        "no harm: a guest ends", "no harm: a freeze begins", "no harm: a freeze ends", "a server has a repository"]
 # A status may be out of date for this time.
 LAG = 10 * SECOND
 # The time for a thaw after its cause has ended.
@@ -73,7 +73,7 @@ def restart_limit(world, server, down):
 def hindered(world):
     """The times at which the pool may be unable to restart a machine."""
     no_server = set.intersection(*(world.during(server) for server in world.servers))
-    return world.without_majority | no_server | world.anywhere("start-hangs", "main-copied")
+    return world.without_majority | no_server | world.anywhere("start-hangs", "main-copied", "second-copied")
 
 
 def protection(world, checked):
@@ -164,4 +164,13 @@ def freezes(world, checked):
                 yield "long-freeze", late[0], f"{domain.machine} stayed frozen on {server} for {len(late) / SECOND} s too long."
 
 
-RULES = [statuses, protection, room, ends, freezes]
+def old_copies(world, checked):
+    """No guest starts or arrives on a server that sees a copy of its disks."""
+    for domain in world.domains:
+        condition = f"{world.disks[domain.machine]}-copied"
+        checked["a server has a repository"] += domain.start in world.anywhere(condition)
+        if domain.start in world.during(domain.server, condition):
+            yield "old-copy", domain.start, f"{domain.machine} continued on {domain.server}, which saw an old copy of its disks."
+
+
+RULES = [statuses, protection, room, ends, freezes, old_copies]

@@ -55,6 +55,12 @@ struct CephEngine: StorageEngine {
         try SlotVolumeFile.probe(at: path, server: settings.server)
     }
 
+    /// Each look makes the device.
+    func markArea() throws(StorageStop) -> MarkArea {
+        guard let device = try attachments.device(SlotVolume.name) else { throw lost }
+        return .device(attachments.path(of: device))
+    }
+
     func canClone() throws(StorageStop) -> Bool { true }
 
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
@@ -84,6 +90,9 @@ struct CephEngine: StorageEngine {
                 Ceph's pool \(place.location) has no repository to take over, or another one than the pool knows. Check the address, or \
                 make a new repository (`ovm storage create ADDRESS`).
                 """)
+        }
+        if marker.owner != owner.description, let slots = try connection.attachSlots() {
+            try requireNoLife(in: .device(slots), at: "Ceph's pool \(place.location)")
         }
         try object.replace(with: CephMarker(identity: marker.identity, owner: owner.description).line)
         try markSlots(marker.identity)

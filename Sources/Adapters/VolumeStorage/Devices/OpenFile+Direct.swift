@@ -17,6 +17,13 @@ extension OpenFile {
         return OpenFile(descriptor: descriptor, path: path, isDirect: isDirect)
     }
 
+    /// The same file, past the cache if its file system can do that.
+    func direct() throws(StorageStop) -> OpenFile {
+        let copy: Int32 = fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
+        guard copy >= 0 else { throw .system("open \(path)", errno) }
+        return OpenFile(descriptor: copy, path: path, isDirect: fcntl(copy, F_SETFL, __O_DIRECT) == 0)
+    }
+
     static func isAligned(_ bytes: UnsafeRawBufferPointer, at offset: Int64) -> Bool {
         bytes.isEmpty || (Int(bitPattern: bytes.baseAddress) | bytes.count | Int(offset)).isMultiple(of: alignment)
     }

@@ -3,7 +3,7 @@ import PoolModel
 /// The parts of the `SlotVolume` that the engines write.
 enum SlotVolumeFile {
     private static let block = 4_096
-    private static let probes = UInt64(SlotVolume.bytes - SlotVolume.markOffset) / UInt64(block) - 1
+    private static let probes = UInt64(MarkArea.offset - SlotVolume.markOffset) / UInt64(block) - 1
 
     static func writeMark(at path: String, repository: UniqueIdentifier, pool: PoolID) throws(StorageStop) {
         let file = try OpenFile.device(at: path, writable: true)

@@ -36,6 +36,8 @@ struct FolderEngine: FileEngine {
 
     func probe() throws(StorageStop) { try FolderProbe.run(in: try openRoot()) }
 
+    func markArea() throws(StorageStop) -> MarkArea { .folder(try openRoot()) }
+
     func folder(of file: String) throws(StorageStop) -> (folder: OpenFolder, name: String) {
         let location = try make(file)
         return (location.folder, location.name)
@@ -133,24 +135,12 @@ struct FolderEngine: FileEngine {
         guard let root = try openFolder(), var marker = try Self.marker(of: root),
             !isKnown || marker.identity == place.identity
         else { throw .nothingToTakeOver(place.location) }
-        if marker.file.pool != pool.description { try requireNoBeats(in: root) }
+        if marker.file.pool != pool.description { try requireNoLife(in: .folder(root), at: place.location) }
         if let former = marker.file.pool, let bin = try root.folder(Self.binName) { try FolderBin(bin, of: former).give(to: pool) }
         marker.file.pool = pool.description
         try root.replace(RepositoryMarker.name, with: SmallDocument.encode(marker.file), by: Self.markerDraft())
         try root.sync()
         return marker.identity
-    }
-
-    /// The servers of a living pool write to its slots each second. The machines of that pool would run twice after an adoption.
-    private func requireNoBeats(in root: OpenFolder) throws(StorageStop) {
-        guard let first = try root.read(SlotVolume.name, limit: Int(SlotVolume.bytes)) else { return }
-        settings.waitForBeats()
-        guard try root.read(SlotVolume.name, limit: Int(SlotVolume.bytes)) != first else { return }
-        throw .other(
-            """
-            Servers of another pool still write to \(place.location), so its virtual machines could run twice. Switch those servers off. \
-            Or stop their machines, and switch high availability off in that pool (`ovm pool set --ha off`). Then repeat the command.
-            """)
     }
 
     func requireSpace(for bytes: Int64) throws(StorageStop) {

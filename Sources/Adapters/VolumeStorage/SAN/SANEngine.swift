@@ -90,6 +90,9 @@ struct SANEngine: StorageEngine {
     }
 
     func takeOver(isKnown: Bool, as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
+        if let group = try metadata().group(), group.owner != pool, let slots = group[SlotVolume.name] {
+            try requireNoLife(in: .device(devices.activate(slots, of: group, as: slots.name)), at: "the LUN \(place.location)")
+        }
         let identity = try locked { (lvm, file) throws(StorageStop) -> UniqueIdentifier in
             guard let group = try lvm.group(), !isKnown || group.identity == place.identity else {
                 throw StorageStop.other(
@@ -125,6 +128,9 @@ struct SANEngine: StorageEngine {
     var graceTime: Duration { .seconds(20) }
 
     func probe() throws(StorageStop) { try SlotVolumeFile.probe(at: activated(SlotVolume.name), server: settings.server) }
+
+    /// Each look makes the device.
+    func markArea() throws(StorageStop) -> MarkArea { .device(devices.path(of: SlotVolume.name)) }
 
     func canClone() throws(StorageStop) -> Bool { false }
     func beginClone(_ clone: VolumeClone, as attempt: StorageAttempt) throws(StorageStop) -> Bool { false }

@@ -65,6 +65,8 @@ struct ThinPoolEngine: StorageEngine {
         return found
     }
 
+    func markArea() throws(StorageStop) -> MarkArea { throw .other("A thin pool has no marks. Report this as a bug in ovm.") }
+
     func look() throws(StorageStop) -> RepositorySighting? {
         guard let (pool, content) = try thinPool(), identity(of: pool) == place.identity,
             pool["pool"] ?? owner.description == owner.description

@@ -4109,6 +4109,22 @@ nonisolated struct WireRepositoryRequest: Sendable {
     set {request = .compared(newValue)}
   }
 
+  var marked: WireMarkReport {
+    get {
+      if case .marked(let v)? = request {return v}
+      return WireMarkReport()
+    }
+    set {request = .marked(newValue)}
+  }
+
+  var accept: WireAcceptStorage {
+    get {
+      if case .accept(let v)? = request {return v}
+      return WireAcceptStorage()
+    }
+    set {request = .accept(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -4120,10 +4136,153 @@ nonisolated struct WireRepositoryRequest: Sendable {
     case lock(WireTakeRepositoryLock)
     case unlock(WireRepositoryLock)
     case compared(WireNewerDescriptions)
+    case marked(WireMarkReport)
+    case accept(WireAcceptStorage)
 
   }
 
   init() {}
+}
+
+nonisolated struct WireRepositoryMark: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var serial: UInt64 = 0
+
+  var index: UInt64 = 0
+
+  var timeMilliseconds: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// A report has only `written_at_milliseconds`.
+nonisolated struct WireOldCopy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var repository: WireUuid {
+    get {_repository ?? WireUuid()}
+    set {_repository = newValue}
+  }
+  /// Returns true if `repository` has been explicitly set.
+  var hasRepository: Bool {self._repository != nil}
+  /// Clears the value of `repository`. Subsequent reads from it will return its default value.
+  mutating func clearRepository() {self._repository = nil}
+
+  var writtenAtMilliseconds: Int64 {
+    get {_writtenAtMilliseconds ?? 0}
+    set {_writtenAtMilliseconds = newValue}
+  }
+  /// Returns true if `writtenAtMilliseconds` has been explicitly set.
+  var hasWrittenAtMilliseconds: Bool {self._writtenAtMilliseconds != nil}
+  /// Clears the value of `writtenAtMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearWrittenAtMilliseconds() {self._writtenAtMilliseconds = nil}
+
+  var foundAtMilliseconds: Int64 = 0
+
+  var acceptedIn: UInt64 {
+    get {_acceptedIn ?? 0}
+    set {_acceptedIn = newValue}
+  }
+  /// Returns true if `acceptedIn` has been explicitly set.
+  var hasAcceptedIn: Bool {self._acceptedIn != nil}
+  /// Clears the value of `acceptedIn`. Subsequent reads from it will return its default value.
+  mutating func clearAcceptedIn() {self._acceptedIn = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _repository: WireUuid? = nil
+  fileprivate var _writtenAtMilliseconds: Int64? = nil
+  fileprivate var _acceptedIn: UInt64? = nil
+}
+
+nonisolated struct WireMarkReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var session: UInt64 = 0
+
+  var recorded: WireRepositoryMark {
+    get {_recorded ?? WireRepositoryMark()}
+    set {_recorded = newValue}
+  }
+  /// Returns true if `recorded` has been explicitly set.
+  var hasRecorded: Bool {self._recorded != nil}
+  /// Clears the value of `recorded`. Subsequent reads from it will return its default value.
+  mutating func clearRecorded() {self._recorded = nil}
+
+  var finding: WireMarkReport.OneOf_Finding? = nil
+
+  var current: Bool {
+    get {
+      if case .current(let v)? = finding {return v}
+      return false
+    }
+    set {finding = .current(newValue)}
+  }
+
+  var old: WireOldCopy {
+    get {
+      if case .old(let v)? = finding {return v}
+      return WireOldCopy()
+    }
+    set {finding = .old(newValue)}
+  }
+
+  var renewed: WireRepositoryMark {
+    get {
+      if case .renewed(let v)? = finding {return v}
+      return WireRepositoryMark()
+    }
+    set {finding = .renewed(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Finding: Equatable, Sendable {
+    case current(Bool)
+    case old(WireOldCopy)
+    case renewed(WireRepositoryMark)
+
+  }
+
+  init() {}
+
+  fileprivate var _recorded: WireRepositoryMark? = nil
+}
+
+nonisolated struct WireAcceptStorage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: String {
+    get {_server ?? String()}
+    set {_server = newValue}
+  }
+  /// Returns true if `server` has been explicitly set.
+  var hasServer: Bool {self._server != nil}
+  /// Clears the value of `server`. Subsequent reads from it will return its default value.
+  mutating func clearServer() {self._server = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _server: String? = nil
 }
 
 nonisolated struct WireNewerDescriptions: Sendable {
@@ -9086,6 +9245,11 @@ nonisolated struct WireServerState: @unchecked Sendable {
   /// Clears the value of `lease`. Subsequent reads from it will return its default value.
   mutating func clearLease() {_uniqueStorage()._lease = nil}
 
+  var oldCopies: [WireOldCopy] {
+    get {_storage._oldCopies}
+    set {_uniqueStorage()._oldCopies = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -10584,6 +10748,20 @@ nonisolated struct WireRepositoryState: @unchecked Sendable {
   var outdatedMachines: [UInt64] {
     get {_storage._outdatedMachines}
     set {_uniqueStorage()._outdatedMachines = newValue}
+  }
+
+  var mark: WireRepositoryMark {
+    get {_storage._mark ?? WireRepositoryMark()}
+    set {_uniqueStorage()._mark = newValue}
+  }
+  /// Returns true if `mark` has been explicitly set.
+  var hasMark: Bool {_storage._mark != nil}
+  /// Clears the value of `mark`. Subsequent reads from it will return its default value.
+  mutating func clearMark() {_uniqueStorage()._mark = nil}
+
+  var strayMachines: [UInt64] {
+    get {_storage._strayMachines}
+    set {_uniqueStorage()._strayMachines = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -19594,7 +19772,7 @@ nonisolated extension WireTakeRepositoryLock: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0\u{1}compared\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0\u{1}compared\0\u{1}marked\0\u{1}accept\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -19687,6 +19865,32 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
           self.request = .compared(v)
         }
       }()
+      case 10: try {
+        var v: WireMarkReport?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .marked(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .marked(v)
+        }
+      }()
+      case 11: try {
+        var v: WireAcceptStorage?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .accept(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .accept(v)
+        }
+      }()
       default: break
       }
     }
@@ -19733,6 +19937,14 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
       guard case .compared(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     }()
+    case .marked?: try {
+      guard case .marked(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    }()
+    case .accept?: try {
+      guard case .accept(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -19741,6 +19953,228 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
   static func ==(lhs: WireRepositoryRequest, rhs: WireRepositoryRequest) -> Bool {
     if lhs.repository != rhs.repository {return false}
     if lhs.request != rhs.request {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRepositoryMark: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RepositoryMark"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}serial\0\u{1}index\0\u{3}time_milliseconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.serial) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.timeMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.serial != 0 {
+      try visitor.visitSingularUInt64Field(value: self.serial, fieldNumber: 2)
+    }
+    if self.index != 0 {
+      try visitor.visitSingularUInt64Field(value: self.index, fieldNumber: 3)
+    }
+    if self.timeMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.timeMilliseconds, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRepositoryMark, rhs: WireRepositoryMark) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.serial != rhs.serial {return false}
+    if lhs.index != rhs.index {return false}
+    if lhs.timeMilliseconds != rhs.timeMilliseconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireOldCopy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".OldCopy"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{3}written_at_milliseconds\0\u{3}found_at_milliseconds\0\u{3}accepted_in\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._repository) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._writtenAtMilliseconds) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.foundAtMilliseconds) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._acceptedIn) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._repository {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._writtenAtMilliseconds {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+    } }()
+    if self.foundAtMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.foundAtMilliseconds, fieldNumber: 3)
+    }
+    try { if let v = self._acceptedIn {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireOldCopy, rhs: WireOldCopy) -> Bool {
+    if lhs._repository != rhs._repository {return false}
+    if lhs._writtenAtMilliseconds != rhs._writtenAtMilliseconds {return false}
+    if lhs.foundAtMilliseconds != rhs.foundAtMilliseconds {return false}
+    if lhs._acceptedIn != rhs._acceptedIn {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMarkReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".MarkReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}recorded\0\u{1}current\0\u{1}old\0\u{1}renewed\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._recorded) }()
+      case 4: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.finding != nil {try decoder.handleConflictingOneOf()}
+          self.finding = .current(v)
+        }
+      }()
+      case 5: try {
+        var v: WireOldCopy?
+        var hadOneofValue = false
+        if let current = self.finding {
+          hadOneofValue = true
+          if case .old(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.finding = .old(v)
+        }
+      }()
+      case 6: try {
+        var v: WireRepositoryMark?
+        var hadOneofValue = false
+        if let current = self.finding {
+          hadOneofValue = true
+          if case .renewed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.finding = .renewed(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
+    }
+    try { if let v = self._recorded {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    switch self.finding {
+    case .current?: try {
+      guard case .current(let v)? = self.finding else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    }()
+    case .old?: try {
+      guard case .old(let v)? = self.finding else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .renewed?: try {
+      guard case .renewed(let v)? = self.finding else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMarkReport, rhs: WireMarkReport) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs._recorded != rhs._recorded {return false}
+    if lhs.finding != rhs.finding {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAcceptStorage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AcceptStorage"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._server) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._server {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAcceptStorage, rhs: WireAcceptStorage) -> Bool {
+    if lhs._server != rhs._server {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -28644,7 +29078,7 @@ nonisolated extension WireDeath: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{2}F\u{1}lease\0\u{2}\u{19}maintenance\0\u{4}\u{10}blocked_reason\0\u{1}death\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{2}F\u{1}lease\0\u{2}\u{19}maintenance\0\u{4}\u{10}blocked_reason\0\u{1}death\0\u{3}old_copies\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -28666,6 +29100,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _blockedReason: WireMessage? = nil
     var _death: WireDeath? = nil
     var _lease: WireServerLease? = nil
+    var _oldCopies: [WireOldCopy] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -28695,6 +29130,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _blockedReason = source._blockedReason
       _death = source._death
       _lease = source._lease
+      _oldCopies = source._oldCopies
     }
   }
 
@@ -28732,6 +29168,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 125: try { try decoder.decodeSingularMessageField(value: &_storage._maintenance) }()
         case 141: try { try decoder.decodeSingularMessageField(value: &_storage._blockedReason) }()
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._death) }()
+        case 143: try { try decoder.decodeRepeatedMessageField(value: &_storage._oldCopies) }()
         default: break
         }
       }
@@ -28801,6 +29238,9 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._death {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 142)
       } }()
+      if !_storage._oldCopies.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._oldCopies, fieldNumber: 143)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -28829,6 +29269,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._blockedReason != rhs_storage._blockedReason {return false}
         if _storage._death != rhs_storage._death {return false}
         if _storage._lease != rhs_storage._lease {return false}
+        if _storage._oldCopies != rhs_storage._oldCopies {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -31157,7 +31598,7 @@ nonisolated extension WireDisksResolved: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0\u{3}recovered_at\0\u{3}outdated_machines\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0\u{3}recovered_at\0\u{3}outdated_machines\0\u{1}mark\0\u{3}stray_machines\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -31170,6 +31611,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
     var _lock: WireRepositoryLock? = nil
     var _recoveredAt: UInt64? = nil
     var _outdatedMachines: [UInt64] = []
+    var _mark: WireRepositoryMark? = nil
+    var _strayMachines: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -31190,6 +31633,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       _lock = source._lock
       _recoveredAt = source._recoveredAt
       _outdatedMachines = source._outdatedMachines
+      _mark = source._mark
+      _strayMachines = source._strayMachines
     }
   }
 
@@ -31218,6 +31663,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._lock) }()
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._recoveredAt) }()
         case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._outdatedMachines) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._mark) }()
+        case 12: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._strayMachines) }()
         default: break
         }
       }
@@ -31260,6 +31707,12 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._outdatedMachines.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._outdatedMachines, fieldNumber: 10)
       }
+      try { if let v = _storage._mark {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      if !_storage._strayMachines.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._strayMachines, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -31279,6 +31732,8 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._lock != rhs_storage._lock {return false}
         if _storage._recoveredAt != rhs_storage._recoveredAt {return false}
         if _storage._outdatedMachines != rhs_storage._outdatedMachines {return false}
+        if _storage._mark != rhs_storage._mark {return false}
+        if _storage._strayMachines != rhs_storage._strayMachines {return false}
         return true
       }
       if !storagesAreEqual {return false}

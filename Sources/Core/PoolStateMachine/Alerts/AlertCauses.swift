@@ -34,7 +34,7 @@ package struct AlertCauses {
             roots.servers.findings, roots.storage.findings, LeaseTroubles(roots, at: time).findings,
             MachineTroubles(roots: roots, time: time).findings, ServerTroubles(state).findings, repositories(roots), deliveries,
             state.backupFindings(roots, at: time), others.compactMap(\.self), PoolAdvice(state: state).findings,
-            ConnectionTroubles(roots).findings, MisplacedMachines(roots: roots).findings,
+            ConnectionTroubles(roots).findings, MisplacedMachines(roots: roots).findings, state.oldCopyFindings,
         ]
         return Array(parts.joined())
     }

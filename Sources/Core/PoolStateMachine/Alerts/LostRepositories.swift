@@ -71,13 +71,13 @@ struct LostRepositories {
         let hasSlots = state.leaseTerms?.slots == .repository(place)
         let isNeededByAll = hasSlots && state.protection.isAvailable
         let lacking = servers.filter { server in
-            guard !server.reaches(place) else { return false }
+            guard !server.hasMounted(place) else { return false }
             guard server.isUp else { return former.contains(server.id) }
             if server.waits(for: place) || users.contains(server.id) || former.contains(server.id) { return true }
             return isNeededByAll && server.roles.contains(.virtualMachine) && !server.isInMaintenance
         }
         // A server that is down keeps its last facts. So its local repositories are left to its own alert.
-        let isLost = !lacking.isEmpty || !servers.contains { $0.sees(place.identity) }
+        let isLost = !lacking.isEmpty || !servers.contains { $0.sighting(of: place.identity) != nil }
         guard isLost || known != nil else { return }
         repositories.insert(repository.id)
         machines.formUnion(waiting.union(known?.machines ?? []))

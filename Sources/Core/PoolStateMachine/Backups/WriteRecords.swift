@@ -78,7 +78,7 @@ enum WriteRecords {
         store(records, in: volume, &state)
     }
 
-    private static func distrust(_ paths: [String], _ state: inout PoolState) {
+    static func distrust(_ paths: [String], _ state: inout PoolState) {
         for path in paths { change(state.volumes.at(path)?.id, &state) { $0.giveUp(.foreign) } }
     }
 

@@ -146,9 +146,11 @@ private struct RestartQuestions {
             paths.append(disk.path)
             if let root = home?.facts.flatMap({ PlacementPlanner.root(of: disk.path, $0) }), root.isShared { roots.append(root.path) }
         }
-        let disks = DiskSituation(
+        var disks = DiskSituation(
             folders: paths.isEmpty ? [] : state.storage.folders(around: paths), home: home, neededRoots: paths.isEmpty ? [] : roots,
             volumes: volumes)
+        if !paths.isEmpty { disks.oldCopies = state.oldCopies(of: machine.requirements.disks) }
+        disks.strayedFrom = state.repository(strayedFrom: machine.id)
         return PlacementQuestion(
             requirements: machine.requirements, preferredServers: machine.preferredServers,
             candidates: machine.protection == .on ? protectors : candidates,

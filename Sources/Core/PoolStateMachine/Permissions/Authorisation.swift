@@ -119,7 +119,7 @@ enum Authorisation {
         case .maintain(.advance), .maintain(.giveUp), .maintain(.report): nil
         case .addRepository(let definition) where definition.source != nil: .administer
         case .repository(_, .source): .administer
-        case .repository(_, .lock), .repository(_, .unlock), .repository(_, .compared): nil
+        case .repository(_, .lock), .repository(_, .unlock), .repository(_, .compared), .repository(_, .marked): nil
         case .server, .addRepository, .repository: .manage
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
@@ -140,6 +140,7 @@ enum Authorisation {
         case .backup(.report), .repository(_, .compared): return true
         case .backup(.wrote(_, _, let turn, _)): return turn.server == server
         case .repository(_, .lock(let named, _)), .repository(_, .unlock(let named, _)): return named == server
+        case .repository(_, .marked(let report)): return report.server == server
         case .addressReported(let report): return report.server == server
         case .restore(.reportTest(_, let named, _)): return named == server
         case .maintain(.report(let named, _, _)), .network(.report(let named, _, _)): return named == server

@@ -17,11 +17,14 @@ extension MachinePlacer {
         let neededRoots = (machine.awaitedStart?.sharedRoots ?? []).filter { root in
             disks.contains { disk in StoragePath.isBelow(disk.path, root) && !managed.contains { $0.path == disk.path } }
         }
-        return DiskSituation(
+        var situation: DiskSituation = DiskSituation(
             folders: state.storage.folders(around: disks.map(\.path)),
             home: home.map { DiskHome(server: $0.id, name: $0.name, facts: $0.facts) },
             holders: disks.flatMap { holders(of: $0, without: machine.id) + holdersUnderOtherPaths(of: $0, without: machine.id) },
             neededRoots: neededRoots, volumes: managed)
+        situation.oldCopies = state.oldCopies(of: disks)
+        situation.strayedFrom = state.repository(strayedFrom: machine.id)
+        return situation
     }
 
     /// Those of the disks that are volumes of the pool, with the servers that have them.

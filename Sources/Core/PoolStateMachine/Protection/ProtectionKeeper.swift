@@ -27,7 +27,7 @@ struct ProtectionKeeper {
         init(of server: ServerID, _ state: PoolState) {
             let facts = state.servers[server]?.facts
             devices = state.devices.all.filter { $0.refusal(on: server, facts) == nil }.map(\.name)
-            repositories = facts?.repositories.map(\.identity) ?? []
+            repositories = facts?.repositories.map(\.identity).filter { state.servers[server]?.oldCopy(of: $0) == nil } ?? []
             roots =
                 facts?.storageRoots.map { StorageRoot(path: $0.path, isShared: $0.isShared, capacity: .zero, identity: $0.identity) } ?? []
         }
@@ -78,6 +78,7 @@ struct ProtectionKeeper {
             return machine(.numbered(id))
         case .hello(let hello): return .facts(hello.server, Equipment(of: hello.server, state))
         case .serverFacts(let id, _, _): return .facts(id, Equipment(of: id, state))
+        case .repository(_, .marked(let report)): return .facts(report.server, Equipment(of: report.server, state))
         case .lease(let id, _, .holder): return .holder(id)
         case .device: return .devices
         case .server(_, .remove) where !state.devices.all.isEmpty: return .devices

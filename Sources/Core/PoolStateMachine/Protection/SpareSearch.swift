@@ -15,6 +15,8 @@ struct SpareSearch {
     /// The requirements without the disks that are volumes.
     private let needs: MachineRequirements
     private let disks: DiskSituation
+    private let allDisks: [MachineDisk]
+    private let strayedFrom: RepositoryName?
 
     /// Looks for a spare that could take the machine at this moment.
     init(nowFor machine: VirtualMachine, _ state: PoolState) {
@@ -37,6 +39,8 @@ struct SpareSearch {
         self.home = home
         self.volumes = volumes
         self.needs = needs
+        allDisks = machine.requirements.disks
+        strayedFrom = state.repository(strayedFrom: machine.id)
         preferred = machine.preferredServers
         needsHolder = machine.protection == .on
         disks = Self.situation(of: needs.diskPaths, on: home, state)
@@ -75,6 +79,8 @@ struct SpareSearch {
     private func refusal(of server: Server, _ state: PoolState) -> PlacementRefusal? {
         guard server.death == nil else { return .dead }
         guard !server.mustJoinAgain else { return .lost }
+        if let strayedFrom { return .ranOnOldCopy(strayedFrom) }
+        if !server.oldCopies.isEmpty, let repository = state.oldCopies(of: allDisks)[server.id] { return .oldCopy(repository) }
         for volume in volumes where !server.reaches(volume.repository.place) {
             return .repositoryNotSeen(volume.repository.name, path: volume.path)
         }

@@ -233,5 +233,6 @@ extension Server {
         return low < sightings.count && sightings[low].identity == identity ? sightings[low] : nil
     }
 
-    package func sees(_ identity: UniqueIdentifier) -> Bool { sighting(of: identity) != nil }
+    /// An old copy does not count.
+    package func sees(_ identity: UniqueIdentifier) -> Bool { sighting(of: identity) != nil && oldCopy(of: identity) == nil }
 }

@@ -211,6 +211,8 @@ struct ServerTable: Sendable {
 
     mutating func store(_ facts: ServerFacts, of id: ServerID, at index: LogIndex) { change(id, at: index) { $0.facts = facts } }
 
+    mutating func store(_ copies: [OldCopy], of id: ServerID, at index: LogIndex) { change(id, at: index) { $0.oldCopies = copies } }
+
     mutating func setReachable(_ isReachable: Bool, _ server: Server, _ context: inout ApplyContext) {
         change(server.id, at: context.index) { $0.isReachable = isReachable }
         if isReachable {

@@ -114,7 +114,7 @@ extension PoolStorage {
             return beginJob(
                 .emptyBin, about: .repository(repository.id), named: repository.name.text, nil, [.emptyBin(repository.id)], pool, &context)
         case .remove: try remove(repository, pool, &context)
-        case .compared: preconditionFailure("a comparison also reads machines")
+        case .compared, .marked, .accept: preconditionFailure("these requests also read machines")
         }
         return .none
     }

@@ -6,6 +6,9 @@ extension Server {
 
     /// Whether the repository is there and answers, by the server's last report.
     func reaches(_ place: RepositoryPlace) -> Bool { sees(place.identity) && !waits(for: place) }
+
+    /// Like `reaches`, but an old copy counts too.
+    func hasMounted(_ place: RepositoryPlace) -> Bool { sighting(of: place.identity) != nil && !waits(for: place) }
 }
 
 extension PoolState {
@@ -31,7 +34,7 @@ extension PoolState {
         if let server, reachesEverything(server) { return [] }
         return machine.requirements.disks.compactMap { disk in
             guard let volume = volumes.at(disk.path), let repository = repositories[volume.repository] else { return nil }
-            let isReached = server?.reaches(repository.place) ?? !(unreachable?.contains(repository.id) ?? isUnreachable(repository))
+            let isReached = server?.hasMounted(repository.place) ?? !(unreachable?.contains(repository.id) ?? isUnreachable(repository))
             return isReached ? nil : (repository: repository.id, isWritten: disk.access.isWritten)
         }
     }

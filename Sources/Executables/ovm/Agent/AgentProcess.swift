@@ -343,7 +343,7 @@ struct AgentProcess {
 
     private func makeLoop(
         _ configuration: AgentConfiguration, _ storage: SQLitePoolStorage, _ stored: consuming StoredPool,
-        _ hypervisor: any HypervisorPort, _ network: PeerNetwork, _ renewal: CertificateRenewal, _ volumes: any VolumePort,
+        _ hypervisor: any HypervisorPort, _ network: PeerNetwork, _ renewal: CertificateRenewal, _ volumes: VolumeStorage,
         _ backups: any BackupPort, _ writes: any WriteRecordPort, _ checks: any ServerCheckPort, _ power: any PowerPort,
         _ eventLoop: any EventLoop
     ) async throws -> AgentLoop {
@@ -374,6 +374,7 @@ struct AgentProcess {
         ports.power = power
         ports.backups = backups
         ports.writes = writes
+        ports.marks = volumes
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, watch: watch, log: log)
     }
 }

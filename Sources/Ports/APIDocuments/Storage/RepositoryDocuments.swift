@@ -21,6 +21,8 @@ package struct RepositoryDocument: PageElement {
     package var connections: [StorageConnectionDocument]?
     package var lockedBy: String?
     package var warnings: [FindingDocument]?
+    package var oldCopies: [OldCopyDocument]?
+    package var strayMachines: [String]?
 
     /// Whether an ISO file gets there by a move, instead of an upload.
     package var takesMovedImages: Bool { RepositoryKind(rawValue: kind)?.needsActivation ?? false }
@@ -34,7 +36,9 @@ package struct RepositoryDocument: PageElement {
             Field("kind", .repositoryKind, "The kind of the storage."),
             Field("location", "The path of a folder, `GROUP/POOL` of a thin pool, the WWID of a LUN, or `FSID/POOL` of Ceph."),
             Field("identity", .uuid, "The identifier that the storage carries itself."),
-            Field("status", .repositoryStatus, "Whether the repository can be used. It is `unreachable` if it answers no server."),
+            Field(
+                "status", .repositoryStatus,
+                "Whether the repository can be used. It is `unreachable` if it answers no server, and `old-copy` if only copies do."),
             Field("task", "The task that prepares the repository; absent if it is prepared."),
             Field("capacityMiB", "The size of the storage; absent if no server sees the repository, or if Ceph reports none."),
             Field("freeMiB", "The free space; absent if no server sees the repository."),
@@ -49,6 +53,8 @@ package struct RepositoryDocument: PageElement {
             Field("connections", "The connections to `source`, of the servers that are up and have tried it."),
             Field("lockedBy", .serverName, "The server that changes the volumes of a LUN at the moment."),
             Field("warnings", "The work that is slow or risky there. Only the answer that adds the repository has it."),
+            Field("oldCopies", "The servers that see an old copy. They are not in `servers`. Absent if there is none."),
+            Field("strayMachines", .machineName, "The machines that have run on an old copy, and go nowhere. Absent if there is none."),
         ])
 
     package init(

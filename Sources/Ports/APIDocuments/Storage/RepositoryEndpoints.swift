@@ -57,6 +57,16 @@ extension API {
             mayBeginTask: true, problems: [.notFound, .conflict])
     }
 
+    package static var acceptStorage: Endpoint<AcceptStorageRequest, AcceptedStorageDocument> {
+        Endpoint(
+            .post, "/v1/repositories/{name}/accept", for: .manager, "Continues a repository with a replica or an older copy.",
+            """
+            For managers. The server then writes a new mark into its copy, and leaves `oldCopies` of the repository. Refused while a \
+            machine runs on newer storage. If the server has no old copy, the stopped `strayMachines` continue with the present storage.
+            """,
+            problems: [.notFound, .conflict])
+    }
+
     package static var listFiles: Endpoint<NoBody, Page<StoredFileDocument>> {
         Endpoint(
             .get, "/v1/repositories/{name}/files", for: .viewer, "The files of a repository, with the volumes that they belong to.",

@@ -37,6 +37,8 @@ package enum RepositoryText {
         list.add("bin", repository.binMiB.flatMap { $0 > 0 ? amount($0) : nil })
         list.add("clones", repository.canClone.map { $0 ? "ready at once, without a copy" : "full copies" })
         list.add("servers", repository.servers.isEmpty ? "no server sees it" : repository.servers.joined(separator: ", "))
+        for copy in repository.oldCopies ?? [] { list.add("old copy on \(copy.server)", lastWrite(to: copy)) }
+        list.add("ran on a copy", repository.strayMachines?.joined(separator: ", "))
         for connection in repository.connections ?? [] {
             let paths = connection.expectedPaths.map { " (paths: \(connection.paths ?? 0) of \($0))" } ?? ""
             list.add("on \(connection.server)", "\(connection.cause ?? "connected")\(paths)")

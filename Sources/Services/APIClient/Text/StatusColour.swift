@@ -17,7 +17,8 @@ enum StatusColour {
         case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "creating", "resizing", "deleting",
             "moving", "preparing", "warning":
             yellow
-        case "Error", "Unknown", "Frozen", "unreachable", "blocked", "dead", "fenced", "failed", "missing", "overdue", "critical",
+        case "Error", "Unknown", "Frozen", "unreachable", "old-copy", "blocked", "dead", "fenced", "failed", "missing", "overdue",
+            "critical",
             "damaged",
             "doubtful":
             red

@@ -173,7 +173,7 @@ struct LiveSurroundings: Equatable, Sendable {
     init(withoutOwners state: PoolView) {
         equipment = state.activeServers.map { Equipment($0, state) }
         reachable = Dictionary(uniqueKeysWithValues: state.activeServers.map { ($0.id, $0.isReachable && $0.isSessionOpen) })
-        storage = state.activeServers.map { $0.facts?.repositories.map(\.identity) ?? [] }
+        storage = state.activeServers.map { ($0.facts?.repositories.map(\.identity) ?? []) + $0.oldCopies.map(\.repository) }
         failedChecks = state.activeServers.map { $0.facts?.failedChecks }
         membersChangedAt = state.membersChangedAt
         groups = state.groups.mapValues(\.name)

@@ -4,6 +4,7 @@ extension OpenAPIProblems {
     /// The conflicts of the storage, by operation. They are copies of the state machine's refusals, and a test compares them.
     static let storageConflicts: [String: PoolRefusal] = [
         "createRepository": repositoryNameTaken, "changeRepository": repositoryNameTaken,
+        "acceptStorage": PoolRefusal(.repositoryInUse, .newerStorageInUse(vm: "web01", repository: "main", server: "alpha")),
         "removeRepository": PoolRefusal(.repositoryInUse, .repositoryUsedByMachine(repository: "main", vm: "web01")),
         "createVolume": PoolRefusal(.volumeNameTaken, .volumeExists(kind: VolumeKind.disk, volume: "data01")),
         "changeVolume": busyVolume, "changeTemplate": busyVolume,

@@ -9,7 +9,7 @@ extension PoolDiff {
     /// The fields that servers report, or that are derived from other objects.
     private static let foreignRepositoryFields: Set = [
         "id", "status", "task", "capacityMiB", "freeMiB", "canClone", "servers", "volumeCount", "allocatedMiB", "binMiB",
-        "connections", "lockedBy",
+        "connections", "lockedBy", "oldCopies", "strayMachines",
     ]
     private static let foreignVolumeFields: Set = [
         "id", "task", "uploadTo", "machines", "template", "repository", "path", "contents", "madeWith", "formerUse", "remedy",

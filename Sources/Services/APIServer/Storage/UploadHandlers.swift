@@ -235,7 +235,7 @@ extension APIRefusal {
             switch error.kind {
             case .unknownUpload: .gone
             case .wrongOffset: .conflict
-            case .full, .interrupted, .other: .storageUnavailable
+            case .full, .interrupted, .oldCopy, .other: .storageUnavailable
             }
         let shown = Message.foreign(error.message).shown
         self.init(kind, cause: shown.sentence ?? "", remedy: shown.remedy)

@@ -16,7 +16,7 @@ struct StorageCommand: AsyncParsableCommand {
             """,
         subcommands: [
             Add.self, StorageAdoptCommand.self, List.self, Show.self, Check.self, Rename.self, Change.self, EmptyBin.self, Remove.self,
-            StorageScanCommand.self,
+            StorageScanCommand.self, StorageAcceptCommand.self,
         ])
 
     struct Add: AsyncParsableCommand {

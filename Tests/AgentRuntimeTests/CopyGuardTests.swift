@@ -1,0 +1,141 @@
+import AgentPorts
+import PoolModel
+import PoolStateMachine
+import Synchronization
+import Testing
+
+@testable import AgentRuntime
+
+@Suite("The marks of a shared repository (hazard B23)")
+struct CopyGuardTests {
+    private let alpha = CopyScene.alpha
+    private let bravo = CopyScene.bravo
+    private let charlie = CopyScene.charlie
+
+    @Test("a server finds an old copy without any living peer, before the log knows of it")
+    func needsNoPeer() async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        let copy = scene.copy()
+        await scene.pass(seconds: 45)
+        for server in [alpha, bravo] { scene.powerOff(server) }
+        scene.mount(copy, on: charlie)
+        scene.boot(charlie)
+
+        #expect(await scene.admits(domain, on: charlie) == false)
+
+        let writtenAt = try #require(scene.pool.state.servers[charlie]?.oldCopies.first?.writtenAt)
+        #expect((97_000...100_000).contains(writtenAt.milliseconds))
+        scene.boot(bravo)
+        #expect(await scene.admits(domain, on: bravo))
+    }
+
+    @Test("a living witness exposes a copy of this very moment")
+    func asksWitness() async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        scene.mount(scene.copy(), on: charlie)
+        for server in [bravo, charlie] { scene.boot(server) }
+
+        #expect(await scene.admits(domain, on: charlie) == false)
+        await scene.pass(seconds: 5)
+
+        #expect(scene.holders == [charlie])
+        #expect(await scene.admits(domain, on: bravo))
+    }
+
+    @Test("the target of a migration needs a mark that the source has written for it", arguments: [true, false])
+    func provesMigration(isCopy: Bool) async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        try #require(await scene.admits(domain, on: charlie))
+        if isCopy { scene.mount(scene.copy(), on: charlie) }
+        let machine = domain.ownership.machine
+        scene.pool.apply(.migrateMachine(machine, MigrationRequest(target: charlie)))
+        let transfer = DomainTransfer(
+            machine: machine, name: domain.name, epoch: .none, peer: alpha, isLive: true, bandwidth: nil, memory: .zero)
+
+        try await scene.copyGuard(alpha).release(machine, in: scene.pool.state)
+        var failure: VolumeError?
+        do throws(VolumeError) {
+            try await scene.copyGuard(charlie).receive(domain.requirements.disks, transfer, in: scene.pool.state)
+        } catch {
+            failure = error
+        }
+
+        #expect(failure?.kind == (isCopy ? .oldCopy : nil))
+    }
+
+    @Test("storage that has lost its last seconds is no old copy", arguments: 100...135)
+    func toleratesCrash(moment: Int) async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: moment)
+        let survived = scene.copy()
+        await scene.pass(seconds: 9)
+        scene.powerOff(alpha)
+        scene.mount(survived, on: bravo, charlie)
+
+        await scene.pass(seconds: 20)
+
+        #expect(scene.holders.isEmpty)
+        #expect(await scene.admits(domain, on: bravo))
+    }
+
+    @Test("a repository at rest gets no marks. Of two equal copies, the first one in use becomes the repository")
+    func restsAndClaims() async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        let whileRunning = scene.copy()
+        await scene.pass(seconds: 5)
+        scene.boot(alpha)
+        try #require(await scene.admits(domain, on: alpha))
+        await scene.pass(seconds: 60)
+        let index = scene.pool.state.appliedIndex
+        scene.mount(scene.copy(), on: charlie)
+        await scene.pass(seconds: 600)
+        #expect(scene.pool.state.appliedIndex == index)
+
+        #expect(await scene.admits(domain, on: charlie))
+        #expect(await scene.admits(domain, on: alpha) == false)
+        scene.mount(whileRunning, on: bravo)
+        #expect(await scene.admits(domain, on: bravo) == false)
+    }
+
+    @Test("an accepted replica gets a mark, and the former storage is then the old copy")
+    func marksReplica() async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        let replica = scene.copy()
+        await scene.pass(seconds: 100)
+        scene.powerOff(alpha)
+        scene.mount(replica, on: bravo, charlie)
+        await scene.pass(seconds: 16)
+        #expect(scene.holders == [bravo, charlie])
+
+        scene.pool.apply(.repository(.numbered(scene.repository.id), .accept(nil)))
+        await scene.pass(seconds: 3)
+        scene.boot(alpha)
+        await scene.pass(seconds: 1)
+
+        #expect(scene.holders == [alpha])
+        #expect(await scene.admits(domain, on: charlie))
+    }
+
+    @Test("a repository in use costs the log two entries a minute")
+    func sparesLog() async throws {
+        let scene = try CopyScene()
+        _ = try await scene.runMachine()
+        await scene.pass(seconds: 60)
+        let before = scene.pool.state.appliedIndex.number
+
+        await scene.pass(seconds: 600)
+
+        #expect((17...20).contains(scene.pool.state.appliedIndex.number - before))
+    }
+}

@@ -1,0 +1,120 @@
+import AgentCore
+import AgentPorts
+import PoolModel
+import PoolStateMachine
+import Synchronization
+import Testing
+
+@testable import AgentRuntime
+
+/// A real state with three servers on one LUN. Each server has its own `CopyGuard`, and sees one of several copies of the marks.
+final class CopyScene: ClockPort {
+    struct World {
+        var seconds: Int64 = 0
+        var copies: [[ServerID: RepositoryMark]] = [[:]]
+        /// The copy that each server sees, if that is not the first one.
+        var mounts: [ServerID: Int] = [:]
+    }
+
+    struct Mount: RepositoryMarkPort {
+        let scene: CopyScene
+        let server: ServerID
+
+        func mark(of writer: ServerID, in place: RepositoryPlace) -> RepositoryMark? { marks(in: place).first { $0.server == writer } }
+        func marks(in place: RepositoryPlace) -> [RepositoryMark] {
+            scene.world.withLock { Array($0.copies[$0.mounts[server] ?? 0].values) }
+        }
+        func write(_ mark: RepositoryMark, in place: RepositoryPlace) {
+            scene.world.withLock { $0.copies[$0.mounts[server] ?? 0][mark.server] = mark }
+        }
+    }
+
+    static let alpha = ServerID(1)
+    static let bravo = ServerID(2)
+    static let charlie = ServerID(3)
+
+    let pool: LUNScene
+    let world = Mutex(World())
+    private let guards = Mutex<[ServerID: CopyGuard]>([:])
+
+    var repository: Repository { pool.state.repositories.values.first! }
+    var holders: [ServerID] { pool.state.activeServers.filter { !$0.oldCopies.isEmpty }.map(\.id) }
+
+    init() throws {
+        pool = try LUNScene()
+        for (number, name) in [(UInt8(2), "bravo"), (3, "charlie")] {
+            let digest = try #require(SHA256Digest(bytes: Array(repeating: number, count: 32)))
+            let made = pool.apply(.createToken(JoinToken(secret: digest, roles: .all, lifetimeMilliseconds: 60_000)))
+            guard case .done(.token(let token)) = made else { throw FakePast.Unexpected() }
+            let new = NewServer(
+                name: try #require(ServerName(name)), peerAddress: "\(name):1", apiAddress: "\(name):2", roles: .all, key: digest,
+                storage: UniqueIdentifier(high: 9, low: UInt64(number)))
+            pool.apply(.join(JoinRequest(token: token, secret: digest, server: new)), by: .joiner(token))
+        }
+        for server in [Self.alpha, Self.bravo, Self.charlie] { boot(server) }
+        if pool.state.formatVersion < PoolCommand.newestFormat {
+            pool.apply(.raiseFormat(version: PoolCommand.newestFormat), by: .master(Self.alpha))
+        }
+    }
+
+    func now() -> AgentTime {
+        let seconds = world.withLock { $0.seconds }
+        return AgentTime(monotonic: MonotonicInstant(nanoseconds: seconds * 1_000_000_000), wall: PoolTime(milliseconds: seconds * 1_000))
+    }
+
+    func copyGuard(_ server: ServerID) -> CopyGuard { guards.withLock { $0[server]! } }
+
+    func boot(_ id: ServerID) {
+        let server = pool.state.servers[id]!
+        let run = UniqueIdentifier(high: id.number, low: pool.state.appliedIndex.number)
+        let hello = ServerHello(
+            server: id, session: server.session.next, boot: run, run: run, storage: server.storage, hardware: nil,
+            formatVersion: PoolCommand.newestFormat, agentVersion: "1", facts: pool.state.servers[Self.alpha]!.facts!, unmanagedDomains: [])
+        pool.apply(.hello(hello), by: .server(id))
+        let mount = Mount(scene: self, server: id)
+        let keeper = MarkKeeper(server: id, run: run, pool: pool, storage: mount, clock: self)
+        guards.withLock { $0[id] = CopyGuard(keeper: keeper, pool: pool, storage: mount, patience: .zero) }
+    }
+
+    func powerOff(_ id: ServerID) {
+        guards.withLock { $0[id] = nil }
+        pool.apply(.reachability(server: id, session: pool.state.servers[id]!.session, isReachable: false), by: .master(Self.alpha))
+    }
+
+    /// Returns the number of a new copy of the first storage.
+    func copy() -> Int {
+        world.withLock { world in
+            world.copies.append(world.copies[0])
+            return world.copies.count - 1
+        }
+    }
+
+    func mount(_ copy: Int, on servers: ServerID...) { world.withLock { for server in servers { $0.mounts[server] = copy } } }
+
+    /// Lets the duties of all servers run.
+    func pass(seconds: Int) async {
+        for _ in 0..<seconds {
+            world.withLock { $0.seconds += 1 }
+            for (_, each) in guards.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
+                for id in await each.keeper.due() { await each.keeper.tend(id) }
+            }
+        }
+    }
+
+    /// Starts a machine, which the pool places on alpha.
+    func runMachine() async throws -> DomainSpecification {
+        for other in [Self.bravo, Self.charlie] { pool.apply(.server(.numbered(other), .maintenance(isOn: true))) }
+        let domain = try pool.startMachine(in: pool.state.servers[Self.alpha]!.session)
+        try await copyGuard(Self.alpha).admit(domain.requirements.disks, in: pool.state)
+        let owner = domain.ownership
+        let session = pool.state.servers[Self.alpha]!.session
+        pool.apply(.observed(owner.machine, server: Self.alpha, session: session, epoch: owner.epoch, .running), by: .server(Self.alpha))
+        for other in [Self.bravo, Self.charlie] { pool.apply(.server(.numbered(other), .maintenance(isOn: false))) }
+        return domain
+    }
+
+    func admits(_ domain: DomainSpecification, on server: ServerID) async -> Bool {
+        do throws(VolumeError) { try await copyGuard(server).admit(domain.requirements.disks, in: pool.state) } catch { return false }
+        return true
+    }
+}

@@ -1,0 +1,48 @@
+import AgentPorts
+import PoolModel
+import Synchronization
+import Testing
+
+@testable import VolumeStorage
+
+@Suite("The marks of servers (hazard B23)")
+struct MarkTests {
+    private static let kinds = RepositoryKind.allCases.filter(\.isShareable)
+
+    private static func mark(_ server: UInt64, _ serial: UInt64) -> RepositoryMark {
+        RepositoryMark(server: ServerID(server), serial: serial, index: LogIndex(7), time: PoolTime(milliseconds: 1_800_000_000_000))
+    }
+
+    @Test("each server has its own mark, and a probe overwrites none", arguments: kinds)
+    func keepsMarks(kind: RepositoryKind) async throws {
+        let world = try await EngineWorld(kind)
+        #expect(try await world.storage.marks(in: world.place).isEmpty)
+
+        for mark in [Self.mark(1, 100), Self.mark(2, 5), Self.mark(1, 6)] { try await world.storage.write(mark, in: world.place) }
+        try await world.storage.probe(world.place)
+
+        #expect(try await world.storage.mark(of: ServerID(1), in: world.place) == Self.mark(1, 6))
+        #expect(try await world.storage.mark(of: ServerID(3), in: world.place) == nil)
+        #expect(Set(try await world.storage.marks(in: world.place)) == [Self.mark(1, 6), Self.mark(2, 5)])
+        #expect(try await world.storage.files(in: world.place).isEmpty)
+    }
+
+    @Test("no pool takes a repository over while its owner writes marks there", arguments: kinds, [0, 1, 2])
+    func waitsForOwner(kind: RepositoryKind, laterMarks: UInt64) async throws {
+        let world = try await EngineWorld(kind)
+        try await world.storage.write(Self.mark(1, 100), in: world.place)
+        let waits = Atomic<UInt64>(0)
+        let other = world.fixture.storage(pool: 9) { [storage = world.storage, place = world.place] settings in
+            settings.waitForBeats = {
+                let number = waits.add(1, ordering: .relaxed).newValue
+                guard number <= laterMarks else { return }
+                #expect(throws: Never.self) { try storage.engine(for: place).markArea().write(Self.mark(1, number), of: storage.pool) }
+            }
+        }
+
+        let result = await world.perform(.takeOver(world.place, isKnown: false), 2, by: other)
+
+        #expect((result.cause != nil) == (laterMarks == 2))
+        #expect(await other.sightings(of: [world.place]).isEmpty == (laterMarks == 2))
+    }
+}
