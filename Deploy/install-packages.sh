@@ -17,7 +17,7 @@ case $purpose in
   # The tests of the storage bar and of networks need iproute2 and nftables. The tests of alerts send mail to aiosmtpd.
   build) packages=("${program[@]}" iproute2 libnftables1 nftables openssl curl python3 python3-aiosmtpd tzdata xfsprogs)
     # The tests of Ceph start a tiny cluster.
-    packages+=(ceph-mon ceph-osd ceph-common qemu-block-extra)
+    packages+=(ceph-mon ceph-osd ceph-common qemu-block-extra qemu-system-common)
     # The tests of the released formats read pool.proto.
     packages+=(protobuf-compiler python3-protobuf xz-utils)
     # The tests of backups let a btrfs give I/O errors.

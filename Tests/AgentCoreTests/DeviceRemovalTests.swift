@@ -43,9 +43,9 @@ struct DeviceRemovalTests {
 
         _ = try scene.submit(.volume(.named(name), .move(to: .named(folder.name))))
 
-        guard case .move(.settle(_, leaving: let removed, removesDevice: true)) = try Self.complete(in: &scene),
+        guard case .move(.removeDevice(let removed)) = try Self.complete(in: &scene),
             case .copy(_, from: let original, _) = try Self.complete(in: &scene)
         else { throw AgentScene.NoAnswer() }
-        #expect(removed == original && original.repository == san.place)
+        #expect(removed.path == original.path && original.isMovingAway && original.repository == san.place)
     }
 }

@@ -20,7 +20,7 @@ extension StorageOperation {
         case .snapshot(let clones, _): return clones.filter { !$0.wasMade }.map(\.original)
         case .export(_, let disks, _): return disks.map(\.place)
         case .prepare, .takeOver, .backup, .emptyBin, .create, .keepMemory, .restoreMemory, .restore, .fetch, .receive, .download,
-            .importDisk, .release, .move(.settle):
+            .importDisk, .release, .move(.settle), .move(.removeDevice):
             return []
         }
     }

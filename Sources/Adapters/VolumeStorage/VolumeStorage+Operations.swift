@@ -82,6 +82,8 @@ extension VolumeStorage {
             return try await fetch(work(place), source, target)
         case .create(let place, let size):
             return try await create(work(place), size)
+        case .copy(let place, let original, let size) where original.isMovingAway:
+            return try await copyAway(work(place), original, size)
         case .copy(let place, let original, let size):
             return try await copy(work(place), original, in: place.repository, size)
         case .receive(let place, let kind, let bytes, let digest, let tenant):

@@ -29,9 +29,14 @@ extension WireDiskMove {
         self.init()
         volumes = WireVolumeMove(move.volumes)
         if let known = move.guest { guest = WireMovingGuest(known) }
+        if let server = move.deviceServer { deviceServer = server.number }
     }
 
-    func model() throws(WireError) -> DiskMove { DiskMove(volumes.model, guest: hasGuest ? try guest.model() : nil) }
+    func model() throws(WireError) -> DiskMove {
+        var move: DiskMove = DiskMove(volumes.model, guest: hasGuest ? try guest.model() : nil)
+        move.deviceServer = hasDeviceServer ? try WireField.server(deviceServer, "disk_move.device_server") : nil
+        return move
+    }
 }
 
 extension WireDiskMigration {

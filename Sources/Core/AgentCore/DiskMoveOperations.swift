@@ -12,8 +12,12 @@ struct DiskMoveOperations {
         switch step {
         case .copy(let move):
             guard let disk = transfer(of: move.volumes, task, isWritten: true) else { return nil }
-            if step.deviceServer != nil { return .move(.settle(on: disk.copy, leaving: disk.original, removesDevice: true)) }
-            guard let guest = move.guest else { return .copy(disk.copy, from: disk.original, size: disk.size) }
+            if step.deviceServer != nil { return .move(.removeDevice(disk.original)) }
+            guard let guest = move.guest else {
+                var original: VolumePlace = disk.original
+                original.isMovingAway = original.repository.kind.needsActivation && original.label.kind == .disk
+                return .copy(disk.copy, from: original, size: disk.size)
+            }
             return .move(
                 state.isPlaced(guest)
                     ? .mirror(disk.copy, from: disk.original, size: disk.size) : .settle(on: disk.original, leaving: disk.copy))

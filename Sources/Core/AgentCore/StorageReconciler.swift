@@ -1,4 +1,4 @@
-import PoolModel
+package import PoolModel
 import PoolStateMachine
 
 /// Compares the storage jobs that the log gives to this server with the operations that run here, and closes the difference.
@@ -166,16 +166,17 @@ struct StorageReconciler: Sendable {
 }
 
 extension StorageOperation {
-    fileprivate var touchedRepositories: [RepositoryPlace] {
+    package var touchedRepositories: [RepositoryPlace] {
         switch self {
         case .backup: []
         case .prepare(let place), .takeOver(let place, _), .emptyBin(let place): [place]
         case .create(let volume, _), .keepMemory(let volume, _), .restoreMemory(let volume, _), .restore(let volume, _),
             .fetch(let volume, _, _), .receive(let volume, _, _, _, _), .download(let volume, _, _, _),
-            .adopt(let volume), .resize(let volume, _), .delete(let volume), .release(let volume), .move(.discard(let volume)):
+            .adopt(let volume), .resize(let volume, _), .delete(let volume), .release(let volume), .move(.discard(let volume)),
+            .move(.removeDevice(let volume)):
             [volume.repository]
         case .copy(let volume, let other, _), .importDisk(let volume, let other, _, _), .move(.mirror(let volume, let other, _)),
-            .move(.settle(let volume, let other, _)):
+            .move(.settle(let volume, let other)):
             [volume.repository, other.repository]
         case .snapshot(let clones, _): clones.map(\.place.repository)
         case .export(let volume, let disks, _): [volume.repository] + disks.map(\.place.repository)

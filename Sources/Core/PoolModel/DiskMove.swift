@@ -27,6 +27,8 @@ package struct DiskMove: Hashable, Sendable {
     package let volumes: VolumeMove
     /// Nil if no domain has the disk.
     package let guest: Guest?
+    /// Set in the steps before a copy without a mirror. In each of them, one server only removes its device of the old volume.
+    package var deviceServer: ServerID?
 
     package init(_ volumes: VolumeMove, guest: Guest?) {
         self.volumes = volumes
@@ -45,18 +47,15 @@ package enum DiskMoveStep: Hashable, Sendable {
 }
 
 extension DiskMoveStep {
-    /// The step before a copy without a mirror, in which one server removes its device of the old volume.
-    ///
-    /// It is stored as a copy whose guest has no machine. So a cancellation and a recovery treat it as the copy that follows.
+    /// A cancellation and a recovery treat this step like the copy that follows.
     package static func removeDevice(_ volumes: VolumeMove, on server: ServerID) -> DiskMoveStep {
-        .copy(DiskMove(volumes, guest: DiskMove.Guest(machine: VirtualMachineID(0), server: server, epoch: PlacementEpoch(0))))
+        var move: DiskMove = DiskMove(volumes, guest: nil)
+        move.deviceServer = server
+        return .copy(move)
     }
 
     /// The server of a step from `removeDevice`. Nil for each other step.
-    package var deviceServer: ServerID? {
-        guard case .copy(let move) = self, let guest: DiskMove.Guest = move.guest, guest.machine == VirtualMachineID(0) else { return nil }
-        return guest.server
-    }
+    package var deviceServer: ServerID? { if case .copy(let move) = self { move.deviceServer } else { nil } }
 }
 
 /// The work of a server for a `DiskMoveStep`, apart from plain copies and deletions.
@@ -64,9 +63,10 @@ package enum DiskMoveOperation: Hashable, Sendable {
     /// Makes the volume, and mirrors the disk of a running guest to it. After `.done` the mirror stays, and both volumes have each
     /// acknowledged write. After any other result the guest uses the original alone.
     case mirror(VolumePlace, from: VolumePlace, size: Mebibytes)
-    /// Ends a mirror of the two volumes, if this server has one. With `removesDevice` there is none: the server removes its device of the
-    /// volume `leaving` instead, and fails if that is in use.
-    case settle(on: VolumePlace, leaving: VolumePlace, removesDevice: Bool = false)
+    /// Ends a mirror of the two volumes, if this server has one.
+    case settle(on: VolumePlace, leaving: VolumePlace)
+    /// Removes this server's device of a volume. Fails if the device is in use.
+    case removeDevice(VolumePlace)
     /// Deletes an unfinished copy for good.
     case discard(VolumePlace)
 }

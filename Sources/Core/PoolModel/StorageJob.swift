@@ -65,6 +65,8 @@ package struct VolumePlace: Hashable, Sendable {
     /// Whether LVM may give a new disk a length that is no multiple of its extents. An agent of release 0.1.0 would show another length.
     package var keepsExactLength: Bool = false
     package var writers: VolumeWriters = VolumeWriters()
+    /// Whether a copy replaces this volume. Its device then goes with the end of that copy, so that no later write is lost.
+    package var isMovingAway: Bool = false
 
     package init(repository: RepositoryPlace, file: String, label: VolumeLabel) {
         self.label = label

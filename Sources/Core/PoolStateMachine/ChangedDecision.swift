@@ -31,10 +31,13 @@ struct ChangedDecision: Sendable {
     /// Servers write marks into shared repositories, and the log records them.
     static let repositoriesHaveMarks: ChangedDecision = ChangedDecision(format: 2)
 
+    /// All servers remove their devices of a disk on a SAN or in Ceph before it moves without a mirror.
+    static let moveRemovesDevices: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
-        .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks,
+        .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
     ]
 
     /// The first format with the new decision.

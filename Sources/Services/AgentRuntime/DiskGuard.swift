@@ -34,8 +34,8 @@ struct DiskGuard: Sendable {
 
     /// Returns the result of a call that must not be carried out. Nil if it may be. `DomainMover` asks for a migration itself.
     func refusal(of call: OutsideCall) async -> AgentInput? {
-        if case .store(let attempt, _, _) = call {
-            do throws(VolumeError) { try await copies?.admit(job: attempt.job, in: state()) } catch {
+        if case .store(let attempt, let operation, _) = call {
+            do throws(VolumeError) { try await copies?.admit(operation, of: attempt.job, in: state()) } catch {
                 return .storageEnded(attempt, .failed(cause: .foreign(error.message)))
             }
         }

@@ -448,7 +448,7 @@ struct CephEngine: StorageEngine {
 
     private func removeOld(among rows: [CephImages.Row], at now: PoolTime, _ client: CephClient) throws(StorageStop) {
         let object: CephObject = client.object("ovm.first-sights")
-        var sights: FirstSights = FirstSights(try object.content(), at: now)
+        var sights: FirstSights = FirstSights(try object.content(), at: now, stamp: settings.now())
         for row in rows {
             do throws(StorageStop) {
                 if let snapshot: String = row.snapshot {

@@ -87,9 +87,9 @@ final class ActiveVolumes: Sendable {
     /// Removes the device of a volume that no machine has, without waiting for `idleTime`.
     ///
     /// - Returns: false if the device stays, because it is open or other work needs it.
-    func remove(_ volume: VolumePlace, _ engine: any StorageEngine) throws(StorageStop) -> Bool {
+    func remove(_ volume: VolumePlace, _ engine: any StorageEngine, ownHolds: Int = 0) throws(StorageStop) -> Bool {
         let name: Name = Name(volume.file, in: volume.repository)
-        guard memory.withLock({ $0.users[name] == nil && $0.removing.insert(name).inserted }) else { return false }
+        guard memory.withLock({ $0.users[name] ?? 0 <= ownHolds && $0.removing.insert(name).inserted }) else { return false }
         defer { memory.withLock { _ = $0.removing.remove(name) } }
         guard try engine.activeFiles().contains(volume.file) else { return true }
         try engine.deactivate(volume.file)

@@ -28,14 +28,14 @@ extension VolumeStorage {
     /// Keeps the devices that an operation may open.
     func holdDevices(of operation: StorageOperation) async -> Set<ActiveVolumes.Name> {
         switch operation {
-        case .backup, .move(.settle(_, _, removesDevice: true)): return []
+        case .backup, .move(.removeDevice): return []
         case .prepare(let place), .takeOver(let place, _), .emptyBin(let place): return await active.hold([], in: place)
         case .create(let place, _), .keepMemory(let place, _), .restoreMemory(let place, _), .restore(let place, _),
             .fetch(let place, _, _), .receive(let place, _, _, _, _), .download(let place, _, _, _),
             .adopt(let place), .resize(let place, _), .delete(let place), .release(let place), .move(.discard(let place)):
             return await active.hold([place])
         case .copy(let place, let other, _), .importDisk(let place, let other, _, _), .move(.mirror(let place, let other, _)),
-            .move(.settle(let place, let other, removesDevice: false)):
+            .move(.settle(let place, let other)):
             return await active.hold([place, other])
         case .snapshot(let clones, _): return await active.hold(clones.flatMap { [$0.place, $0.original] })
         case .export(_, let disks, _): return await active.hold(disks.map(\.place))

@@ -16,8 +16,8 @@ struct LocalMove {
             // A simulated guest writes nothing.
             guard let guests = storage.guests else { return try await storage.copy(work, original, in: place.repository, size) }
             try await mirror(work, from: original, size, guests)
-        case .settle(_, let original, removesDevice: true): try await removeDevice(of: original)
-        case .settle(let place, let other, removesDevice: false):
+        case .removeDevice(let place): try await storage.removeDevice(of: place)
+        case .settle(let place, let other):
             guard let guests = storage.guests else { break }
             try await storage.threads.run { (stop) throws(StorageStop) in
                 do throws(StorageStop) { try Self.settle(on: place, leaving: other, guests) } catch {
@@ -37,21 +37,6 @@ struct LocalMove {
         try await storage.threads.run { (_) throws(StorageStop) in
             // The copy itself may have filled the storage.
             if try engine.deleteCopy(place, as: attempt) { try engine.purge(place.binEntry) }
-        }
-    }
-
-    /// Xen's scripts and udev keep a device open for a moment after its domain has ended.
-    private func removeDevice(of place: VolumePlace) async throws(StorageStop) {
-        let engine: any StorageEngine = storage.engine(for: place.repository)
-        let active: ActiveVolumes = storage.active
-        try await storage.threads.run { (stop) throws(StorageStop) in
-            for _ in 0..<20 {
-                try stop.check()
-                if try active.remove(place, engine) { return }
-                try stop.pause(for: .milliseconds(500))
-            }
-            throw StorageStop.other(
-                "\(SystemText.thisServer) still has \(place.path) open. End the domain or the program that uses it, then try again.")
         }
     }
 

@@ -11587,12 +11587,22 @@ nonisolated struct WireDiskMove: Sendable {
   /// Clears the value of `guest`. Subsequent reads from it will return its default value.
   mutating func clearGuest() {self._guest = nil}
 
+  var deviceServer: UInt64 {
+    get {_deviceServer ?? 0}
+    set {_deviceServer = newValue}
+  }
+  /// Returns true if `deviceServer` has been explicitly set.
+  var hasDeviceServer: Bool {self._deviceServer != nil}
+  /// Clears the value of `deviceServer`. Subsequent reads from it will return its default value.
+  mutating func clearDeviceServer() {self._deviceServer = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _volumes: WireVolumeMove? = nil
   fileprivate var _guest: WireMovingGuest? = nil
+  fileprivate var _deviceServer: UInt64? = nil
 }
 
 nonisolated struct WireDiskMigration: Sendable {
@@ -33061,7 +33071,7 @@ nonisolated extension WireMovingGuest: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireDiskMove: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".DiskMove"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volumes\0\u{1}guest\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volumes\0\u{1}guest\0\u{3}device_server\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -33071,6 +33081,7 @@ nonisolated extension WireDiskMove: SwiftProtobuf.Message, SwiftProtobuf._Messag
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._volumes) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._guest) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._deviceServer) }()
       default: break
       }
     }
@@ -33087,12 +33098,16 @@ nonisolated extension WireDiskMove: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try { if let v = self._guest {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    try { if let v = self._deviceServer {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireDiskMove, rhs: WireDiskMove) -> Bool {
     if lhs._volumes != rhs._volumes {return false}
     if lhs._guest != rhs._guest {return false}
+    if lhs._deviceServer != rhs._deviceServer {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -11,9 +11,7 @@ extension DiskMoveStep {
     }
 
     /// The volume that no machine may write to meanwhile. A mirrored volume is none: its machine must be able to start after a failure.
-    var source: VolumeID? {
-        if case .copy(let move) = self, move.guest == nil || deviceServer != nil { move.volumes.old } else { nil }
-    }
+    var source: VolumeID? { if case .copy(let move) = self, move.guest == nil { move.volumes.old } else { nil } }
 
     /// The placement that may have a mirror during this step.
     var guest: DiskMove.Guest? {
@@ -61,7 +59,7 @@ extension PoolStorage {
                 context.note(old, .volumeChanged, .diskNotMoved(volume: old.name, cause: failure))
             }
             let settle = DiskMoveStep.settle(move, isSwitched: failure == nil)
-            next.nextSubjects = step.source != nil ? release(move, leaving: settle.volume, job.id, &context) : [.move(settle)]
+            next.nextSubjects = move.guest == nil ? release(move, leaving: settle.volume, job.id, &context) : [.move(settle)]
         case .settle(let move, _): next.nextSubjects = release(move, leaving: step.volume, job.id, &context)
         case .remove(let id):
             guard let volume = volumes[id] else { break }

@@ -70,19 +70,6 @@ extension PoolState {
         return found
     }
 
-    /// The repositories that the present step of a storage job reads or changes. A step that ends a mirror must never wait.
-    package func repositories(usedBy job: StorageJob) -> Set<RepositoryID> {
-        let used: [VolumeID?]
-        switch job.subject {
-        case .prepare, .takeOver: return []
-        case .emptyBin(let repository): return [repository]
-        case .move(.copy(let move)): used = [move.volumes.old, move.volumes.new]
-        case .move: return []
-        case .make, .restoreMemory, .resize, .delete: used = [job.subject.volume, job.subject.source] + job.clones
-        }
-        return Set(used.compactMap { $0.flatMap { volumes[$0]?.repository } })
-    }
-
     func isWriting(_ id: VirtualMachineID, to repository: RepositoryID, on server: Server) -> Bool {
         repositoriesWritten(by: id, on: server).contains(repository)
     }

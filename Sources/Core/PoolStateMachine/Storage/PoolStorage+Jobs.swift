@@ -77,7 +77,7 @@ extension PoolStorage {
         case .prepare(let repository), .takeOver(let repository): (ids, isPreparation) = ([repository], true)
         case .emptyBin(let repository): ids = [repository]
         // Without the guest there is no mirror, and any server can report that.
-        case .move(let step) where step.guest != nil:
+        case .move(let step) where step.guest != nil || step.deviceServer != nil:
             let host = step.host(pool.machines)
             return JobNeeds(repositories: [], onlyServer: nil, isPreparation: false, host: host, isCleanup: true)
         case .move(.remove(let volume)):

@@ -39,13 +39,19 @@ struct CopyGuard: Sendable {
     }
 
     /// Before the step of a job. If the storage fails, the job meets that itself, and has the better message.
-    func admit(job task: TaskID, in state: PoolState) async throws(VolumeError) {
-        if let work = state.backups.job(task)?.work {
+    func admit(_ operation: StorageOperation, of task: TaskID, in state: PoolState) async throws(VolumeError) {
+        switch operation {
+        // The end of a mirror must never wait.
+        case .prepare, .takeOver, .release, .move(.settle), .move(.removeDevice): return
+        case .backup:
+            guard let work = state.backups.job(task)?.work else { return }
             let disk: [MachineDisk] = work.disk.flatMap { state.volumes[$0] }.map { [MachineDisk(state.path(of: $0))] } ?? []
-            return try await readmit(work.machine.flatMap { state.machines[$0]?.requirements.disks } ?? disk, in: state)
-        }
-        for id in state.storageJobs[task].map(state.repositories(usedBy:))?.sorted() ?? [] {
-            do throws(VolumeError) { try await admit(to: id) } catch { if error.kind == .oldCopy { throw error } }
+            try await readmit(work.machine.flatMap { state.machines[$0]?.requirements.disks } ?? disk, in: state)
+        default:
+            let places: [RepositoryPlace] = operation.touchedRepositories
+            for id in state.repositories.values.filter({ places.contains($0.place) }).map(\.id).sorted() {
+                do throws(VolumeError) { try await admit(to: id) } catch { if error.kind == .oldCopy { throw error } }
+            }
         }
     }
 

@@ -150,8 +150,8 @@ final class SimulatedMirrors {
             let owner = guests(on: server).first { devices[$0.owner]?.path == original.path }?.owner
             guard let owner else { return .failed(cause: .foreign("The machine has stopped.")) }
             return mirror(owner, to: place, size, work, attempt, server.run)
-        case .settle(_, _, removesDevice: true): return .done(StorageFindings())
-        case .settle(let place, let other, removesDevice: false):
+        case .removeDevice: return .done(StorageFindings())
+        case .settle(let place, let other):
             for (owner, _) in guests(on: server) where Set([devices[owner]?.path, devices[owner]?.copy]) == [place.path, other.path] {
                 guard devices[owner]?.suspendedBy == server.run else {
                     devices[owner]?.suspendedBy = server.run
