@@ -46,8 +46,7 @@ extension MachinePlacer {
             if let copy = state.sightings(of: machine.id).first {
                 return .alreadyRunsUnmanaged(domain: copy.domain, server: copy.name)
             }
-            let reasons = Self.reasons(of: shown(decision, to: visibility), limit: 3)
-            return .noServerNow(reasons: reasons, vm: machine.name)
+            return StartObstacles.message(for: machine, decision, self, seenBy: visibility)
         case .busy: return .othersStartFirst
         case .ready: break
         }

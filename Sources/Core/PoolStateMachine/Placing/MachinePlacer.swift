@@ -98,7 +98,8 @@ struct MachinePlacer {
         of decision: PlacementDecision, for machine: VirtualMachine, _ operation: MachineOperation
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
         guard let chosen = decision.chosen, let server = state.servers[chosen] else {
-            let reasons = Self.reasons(of: decision, limit: 8)
+            let listed: PlacementDecision = state.context.decides(by: .refusalNamesObstaclesFirst) ? decision.mostTellingFirst : decision
+            let reasons = Self.reasons(of: listed, limit: 8)
             let remedy = remedy(of: decision, for: machine)
             throw Refused(.noServerFits, .noServerFits(operation: operation, vm: machine.name, reasons: reasons, remedy: remedy))
         }
