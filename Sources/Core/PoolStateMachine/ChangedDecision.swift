@@ -34,10 +34,17 @@ struct ChangedDecision: Sendable {
     /// All servers remove their devices of a disk on a SAN or in Ceph before it moves without a mirror.
     static let moveRemovesDevices: ChangedDecision = ChangedDecision(format: 2)
 
+    /// The alert of a server tells what the pool will do with each machine. An agent of format 1 has no words for that message.
+    static let alertTellsFateOfMachines: ChangedDecision = ChangedDecision(format: 2)
+
+    /// A refused start names the obstacles of the servers in service first. Format 1 stores the first servers by name.
+    static let refusalNamesObstaclesFirst: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
+        .alertTellsFateOfMachines, .refusalNamesObstaclesFirst,
     ]
 
     /// The first format with the new decision.
