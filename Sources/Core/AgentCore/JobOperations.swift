@@ -137,7 +137,7 @@ extension StorageOperation {
         case .adopt: .checkingVolume
         case .resize: .resizing
         case .move(.mirror): .copying
-        case .move(.settle): .other
+        case .move(.settle), .move(.removeDevice): .other
         case .move(.discard): .deletingVolume
         case .delete, .release, .emptyBin: .deletingVolume
         }

@@ -11,8 +11,8 @@ package enum SlotLayout {
     package static func offset(ofOrder slot: Int) -> Int { offset(ofSlot: slot) + blockSize }
     package static func offset(ofAppeal slot: Int) -> Int { offset(ofOrder: slot) + blockSize }
 
-    /// Storage that crashes loses the writes of up to 30 s. A slot that lacks more beats counts as a copy.
-    package static let mostLostBeats: UInt64 = 30
+    /// Storage that crashes loses the writes of up to 10 s. A slot that lacks more beats counts as a copy.
+    package static let mostLostBeats: UInt64 = 10
 
     /// A hash of the fields of any block. It tells whether the block has changed.
     package static func mark(of block: ArraySlice<UInt8>) -> UInt64 { WordWriter.checksum(block.prefix(signedSize)) }

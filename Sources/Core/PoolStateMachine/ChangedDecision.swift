@@ -40,11 +40,14 @@ struct ChangedDecision: Sendable {
     /// A refused start names the obstacles of the servers in service first. Format 1 stores the first servers by name.
     static let refusalNamesObstaclesFirst: ChangedDecision = ChangedDecision(format: 2)
 
+    /// The automatic slots leave storage that all servers have lost, and wait for a silent server only if it has something to fence.
+    static let slotsLeaveLostStorage: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
-        .alertTellsFateOfMachines, .refusalNamesObstaclesFirst,
+        .alertTellsFateOfMachines, .refusalNamesObstaclesFirst, .slotsLeaveLostStorage,
     ]
 
     /// The first format with the new decision.

@@ -27,7 +27,7 @@ enum AlertTitles {
         .alertDescriptionsNewer: "{vms} will not start. The recovered pool has lost changes",
         .alertDevicesUnavailable: "No guest can get {devices}",
         .alertGuestsCrashed: "{vms} {count>1?have|has} crashed or hung",
-        .alertLeaseOnOtherStorage: "A server has mounted a copy of the storage with the slots",
+        .alertLeaseOnOtherStorage: "Not all servers find the same beats in the slots",
         .alertLeaseWithoutMaster: "{count>1?{count} servers renew their leases|Server {servers} renews its lease} only on the storage",
         .alertLeaseWithoutStorage: "{count>1?{count} servers renew their leases|Server {servers} renews its lease} only through the master",
         .alertMachineFates: """

@@ -44,8 +44,9 @@ enum AlertWords {
         """,
         .alertIsOver: "Alert {alert} ({kind}) is resolved.",
         .alertLeaseOnOtherStorage: """
-        A server has mounted a copy of {path}, so not all servers find the beats of {servers}{rest? and {rest} more}. \
-        The pool cannot restart the machines of these servers after a failure. => Mount the same storage on all servers.
+        Not all servers find the last beats of {servers}{rest? and {rest} more} in {path}. A server has mounted a copy, or the storage has \
+        lost writes. The pool cannot restart the machines of these servers after a failure. => Mount the same storage on all servers. If \
+        one of these servers is off, declare it dead.
         """,
         .alertLeaseWithoutMaster: """
         {count>1?These servers renew their leases|This server renews its lease} only on the storage: {servers}{rest? and {rest} more}. A \
