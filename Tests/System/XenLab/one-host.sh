@@ -129,6 +129,9 @@ long "PV: renamed while it runs" 'a=$(counts_on pv); id=$(domain pv); pool vm re
   pool vm rename ward pv; b=$(counts_on pv); [ "$b" -gt "$a" ]; echo "from $a to $b"'
 step "agent killed and started: domain kept" 'a=$(domain pv); epoch=$(of pv epoch); kill_agent; start_agent; becomes pv Running; rests pv
   [ "$(domain pv)" = "$a" ]; [ "$(of pv epoch)" = "$epoch" ]; counts_on pv'
+step "agent killed: a left disk is closed" 'kill_agent; left=/local/domain/0/backend/vbd/30000
+  in_dom0 "xenstore-write $left/51712/script /var/lib/xen/ovm-disk"; start_agent
+  in_dom0 "until_true $PATIENCE \"! xenstore-exists $left\""; counts_on pv'
 step "PV: rebooted, with a saved change" 'a=$(domain pv); pool vm set pv --maxvcpus 3 --at-next-start; pool vm reboot pv; becomes pv Running
   b=$(domain pv); [ "$a" != "$b" ]; [ "$(in_dom0 "xl vcpu-list pv" | grep -c ^pv)" = 3 ]; echo "domain $a, then $b"'
 long "agent killed: rebooting" 'counts_on pv; killed_in_the_midst pv reboot; becomes pv Running; is_true pv'

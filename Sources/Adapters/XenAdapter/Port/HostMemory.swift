@@ -12,6 +12,8 @@ struct HostMemory {
 
     /// The last known domains. libxl removes a domain from xenstore before the domain itself has gone. Until then, this is the only record.
     var domains: [UInt32: KnownDomain] = [:]
+    /// Whether this run has closed the disks that a killed agent has left open.
+    var hasReleasedDisks: Bool = false
     /// The memory of Xen, Domain-0 and unmanaged domains at the last reliable count.
     var reserved: Mebibytes?
     /// The storage roots at the last answer of their file systems.

@@ -189,7 +189,7 @@ extension XenHypervisor {
     }
 
     /// libxl goes on attaching the disks of a domain that was destroyed during its build. Nobody else would close them.
-    private func releaseDisksOfGoneDomains(_ store: XenStore, _ context: XenContext) {
+    func releaseDisksOfGoneDomains(_ store: XenStore, _ context: XenContext) {
         let backends = DiskBackends(store)
         for domain in backends.servedDomains where isGone(domain, context) { backends.remove(of: domain) }
     }

@@ -78,7 +78,14 @@ package final class XenHypervisor: HypervisorPort {
     }
 
     package func listDomains() async throws(HypervisorError) -> [DomainReport] {
-        try await look("list the guests") { context throws(XenFailure) in try self.list(context) }
+        try await look("list the guests") { context throws(XenFailure) in
+            // The agent builds nothing before its first list.
+            if !self.memory.withLock({ $0.hasReleasedDisks }) {
+                self.releaseDisksOfGoneDomains(try XenStore(self.library), context)
+                self.memory.withLock { $0.hasReleasedDisks = true }
+            }
+            return try self.list(context)
+        }
     }
 
     package func facts() async throws(HypervisorError) -> ServerFacts {
