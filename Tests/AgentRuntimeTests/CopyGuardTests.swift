@@ -19,16 +19,16 @@ struct CopyGuardTests {
         await scene.pass(seconds: 100)
         let copy = scene.copy()
         await scene.pass(seconds: 45)
-        for server in [alpha, bravo] { scene.powerOff(server) }
+        for server in [alpha, bravo] { try scene.powerOff(server) }
         scene.mount(copy, on: charlie)
-        scene.boot(charlie)
+        try scene.boot(charlie)
 
-        #expect(await scene.admits(domain, on: charlie) == false)
+        #expect(try await scene.admits(domain, on: charlie) == false)
 
         let writtenAt = try #require(scene.pool.state.servers[charlie]?.oldCopies.first?.writtenAt)
         #expect((97_000...100_000).contains(writtenAt.milliseconds))
-        scene.boot(bravo)
-        #expect(await scene.admits(domain, on: bravo))
+        try scene.boot(bravo)
+        #expect(try await scene.admits(domain, on: bravo))
     }
 
     @Test("a living witness exposes a copy of this very moment")
@@ -37,13 +37,13 @@ struct CopyGuardTests {
         let domain = try await scene.runMachine()
         await scene.pass(seconds: 100)
         scene.mount(scene.copy(), on: charlie)
-        for server in [bravo, charlie] { scene.boot(server) }
+        for server in [bravo, charlie] { try scene.boot(server) }
 
-        #expect(await scene.admits(domain, on: charlie) == false)
+        #expect(try await scene.admits(domain, on: charlie) == false)
         await scene.pass(seconds: 5)
 
         #expect(scene.holders == [charlie])
-        #expect(await scene.admits(domain, on: bravo))
+        #expect(try await scene.admits(domain, on: bravo))
     }
 
     @Test("the target of a migration needs a mark that the source has written for it", arguments: [true, false])
@@ -51,7 +51,7 @@ struct CopyGuardTests {
         let scene = try CopyScene()
         let domain = try await scene.runMachine()
         await scene.pass(seconds: 100)
-        try #require(await scene.admits(domain, on: charlie))
+        try #require(try await scene.admits(domain, on: charlie))
         if isCopy { scene.mount(scene.copy(), on: charlie) }
         let machine = domain.ownership.machine
         scene.pool.apply(.migrateMachine(machine, MigrationRequest(target: charlie)))
@@ -59,9 +59,10 @@ struct CopyGuardTests {
             machine: machine, name: domain.name, epoch: .none, peer: alpha, isLive: true, bandwidth: nil, memory: .zero)
 
         try await scene.copyGuard(alpha).release(machine, in: scene.pool.state)
+        let target = try scene.copyGuard(charlie)
         var failure: VolumeError?
         do throws(VolumeError) {
-            try await scene.copyGuard(charlie).receive(domain.requirements.disks, transfer, in: scene.pool.state)
+            try await target.receive(domain.requirements.disks, transfer, in: scene.pool.state)
         } catch {
             failure = error
         }
@@ -76,13 +77,13 @@ struct CopyGuardTests {
         await scene.pass(seconds: moment)
         let survived = scene.copy()
         await scene.pass(seconds: 9)
-        scene.powerOff(alpha)
+        try scene.powerOff(alpha)
         scene.mount(survived, on: bravo, charlie)
 
         await scene.pass(seconds: 20)
 
         #expect(scene.holders.isEmpty)
-        #expect(await scene.admits(domain, on: bravo))
+        #expect(try await scene.admits(domain, on: bravo))
     }
 
     @Test("a repository at rest gets no marks. Of two equal copies, the first one in use becomes the repository")
@@ -92,18 +93,18 @@ struct CopyGuardTests {
         await scene.pass(seconds: 100)
         let whileRunning = scene.copy()
         await scene.pass(seconds: 5)
-        scene.boot(alpha)
-        try #require(await scene.admits(domain, on: alpha))
+        try scene.boot(alpha)
+        try #require(try await scene.admits(domain, on: alpha))
         await scene.pass(seconds: 60)
         let index = scene.pool.state.appliedIndex
         scene.mount(scene.copy(), on: charlie)
         await scene.pass(seconds: 600)
         #expect(scene.pool.state.appliedIndex == index)
 
-        #expect(await scene.admits(domain, on: charlie))
-        #expect(await scene.admits(domain, on: alpha) == false)
+        #expect(try await scene.admits(domain, on: charlie))
+        #expect(try await scene.admits(domain, on: alpha) == false)
         scene.mount(whileRunning, on: bravo)
-        #expect(await scene.admits(domain, on: bravo) == false)
+        #expect(try await scene.admits(domain, on: bravo) == false)
     }
 
     @Test("an accepted replica gets a mark, and the former storage is then the old copy")
@@ -113,18 +114,18 @@ struct CopyGuardTests {
         await scene.pass(seconds: 100)
         let replica = scene.copy()
         await scene.pass(seconds: 100)
-        scene.powerOff(alpha)
+        try scene.powerOff(alpha)
         scene.mount(replica, on: bravo, charlie)
         await scene.pass(seconds: 16)
         #expect(scene.holders == [bravo, charlie])
 
-        scene.pool.apply(.repository(.numbered(scene.repository.id), .accept(nil)))
+        scene.pool.apply(.repository(.numbered(try scene.repository.id), .accept(nil)))
         await scene.pass(seconds: 3)
-        scene.boot(alpha)
+        try scene.boot(alpha)
         await scene.pass(seconds: 1)
 
         #expect(scene.holders == [alpha])
-        #expect(await scene.admits(domain, on: charlie))
+        #expect(try await scene.admits(domain, on: charlie))
     }
 
     @Test("a repository in use costs the log two entries a minute")

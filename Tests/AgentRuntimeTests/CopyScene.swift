@@ -37,7 +37,7 @@ final class CopyScene: ClockPort {
     let world = Mutex(World())
     private let guards = Mutex<[ServerID: CopyGuard]>([:])
 
-    var repository: Repository { pool.state.repositories.values.first! }
+    var repository: Repository { get throws { try #require(pool.state.repositories.values.first) } }
     var holders: [ServerID] { pool.state.activeServers.filter { !$0.oldCopies.isEmpty }.map(\.id) }
 
     init() throws {
@@ -51,7 +51,7 @@ final class CopyScene: ClockPort {
                 storage: UniqueIdentifier(high: 9, low: UInt64(number)))
             pool.apply(.join(JoinRequest(token: token, secret: digest, server: new)), by: .joiner(token))
         }
-        for server in [Self.alpha, Self.bravo, Self.charlie] { boot(server) }
+        for server in [Self.alpha, Self.bravo, Self.charlie] { try boot(server) }
         if pool.state.formatVersion < PoolCommand.newestFormat {
             pool.apply(.raiseFormat(version: PoolCommand.newestFormat), by: .master(Self.alpha))
         }
@@ -62,23 +62,26 @@ final class CopyScene: ClockPort {
         return AgentTime(monotonic: MonotonicInstant(nanoseconds: seconds * 1_000_000_000), wall: PoolTime(milliseconds: seconds * 1_000))
     }
 
-    func copyGuard(_ server: ServerID) -> CopyGuard { guards.withLock { $0[server]! } }
+    func copyGuard(_ server: ServerID) throws -> CopyGuard { try #require(guards.withLock { $0[server] }) }
 
-    func boot(_ id: ServerID) {
-        let server = pool.state.servers[id]!
+    private func known(_ id: ServerID) throws -> Server { try #require(pool.state.servers[id]) }
+
+    func boot(_ id: ServerID) throws {
+        let server = try known(id)
+        let facts = try #require(known(Self.alpha).facts)
         let run = UniqueIdentifier(high: id.number, low: pool.state.appliedIndex.number)
         let hello = ServerHello(
             server: id, session: server.session.next, boot: run, run: run, storage: server.storage, hardware: nil,
-            formatVersion: PoolCommand.newestFormat, agentVersion: "1", facts: pool.state.servers[Self.alpha]!.facts!, unmanagedDomains: [])
+            formatVersion: PoolCommand.newestFormat, agentVersion: "1", facts: facts, unmanagedDomains: [])
         pool.apply(.hello(hello), by: .server(id))
         let mount = Mount(scene: self, server: id)
         let keeper = MarkKeeper(server: id, run: run, pool: pool, storage: mount, clock: self)
         guards.withLock { $0[id] = CopyGuard(keeper: keeper, pool: pool, storage: mount, patience: .zero) }
     }
 
-    func powerOff(_ id: ServerID) {
+    func powerOff(_ id: ServerID) throws {
         guards.withLock { $0[id] = nil }
-        pool.apply(.reachability(server: id, session: pool.state.servers[id]!.session, isReachable: false), by: .master(Self.alpha))
+        pool.apply(.reachability(server: id, session: try known(id).session, isReachable: false), by: .master(Self.alpha))
     }
 
     /// Returns the number of a new copy of the first storage.
@@ -104,17 +107,18 @@ final class CopyScene: ClockPort {
     /// Starts a machine, which the pool places on alpha.
     func runMachine() async throws -> DomainSpecification {
         for other in [Self.bravo, Self.charlie] { pool.apply(.server(.numbered(other), .maintenance(isOn: true))) }
-        let domain = try pool.startMachine(in: pool.state.servers[Self.alpha]!.session)
+        let domain = try pool.startMachine(in: try known(Self.alpha).session)
         try await copyGuard(Self.alpha).admit(domain.requirements.disks, in: pool.state)
         let owner = domain.ownership
-        let session = pool.state.servers[Self.alpha]!.session
+        let session = try known(Self.alpha).session
         pool.apply(.observed(owner.machine, server: Self.alpha, session: session, epoch: owner.epoch, .running), by: .server(Self.alpha))
         for other in [Self.bravo, Self.charlie] { pool.apply(.server(.numbered(other), .maintenance(isOn: false))) }
         return domain
     }
 
-    func admits(_ domain: DomainSpecification, on server: ServerID) async -> Bool {
-        do throws(VolumeError) { try await copyGuard(server).admit(domain.requirements.disks, in: pool.state) } catch { return false }
+    func admits(_ domain: DomainSpecification, on server: ServerID) async throws -> Bool {
+        let copies = try copyGuard(server)
+        do throws(VolumeError) { try await copies.admit(domain.requirements.disks, in: pool.state) } catch { return false }
         return true
     }
 }

@@ -11,11 +11,14 @@ struct OldCopyTests {
         var scene: PoolScene
         let web: VirtualMachineID
 
-        var main: Repository { scene.state.repositories.values.first! }
+        private let added: Repository
+
+        var main: Repository { scene.state.repositories[added.id] ?? added }
 
         init() throws {
             var scene = try PoolScene.protected()
             web = try Self.run("web", on: PoolScene.one, in: &scene)
+            added = try #require(scene.state.repositories.values.first)
             self.scene = scene
             renew(on: PoolScene.one)
         }
@@ -46,8 +49,8 @@ struct OldCopyTests {
             return if case .refused(let refusal) = outcome { refusal.message.code } else { nil }
         }
 
-        func refusal(of machine: VirtualMachineID, on server: ServerID) -> PlacementRefusalType? {
-            let verdicts = scene.state.placer.decidePlacement(for: scene.state.machines[machine]!).verdicts
+        func refusal(of machine: VirtualMachineID, on server: ServerID) throws -> PlacementRefusalType? {
+            let verdicts = scene.state.placer.decidePlacement(for: try #require(scene.state.machines[machine])).verdicts
             return if case .refused(let refusal)? = verdicts.first(where: { $0.server == server })?.finding { refusal.type } else { nil }
         }
 
@@ -83,11 +86,11 @@ struct OldCopyTests {
         site.report(Self.old, on: PoolScene.three)
 
         site.scene.open(PoolScene.three, facts: PoolScene.sharedFacts())
-        let afterReboot = site.refusal(of: site.web, on: PoolScene.three)
+        let afterReboot = try site.refusal(of: site.web, on: PoolScene.three)
         site.report(.current, on: PoolScene.three)
 
         #expect(afterReboot == .oldCopy)
-        #expect(site.refusal(of: site.web, on: PoolScene.three) == nil && site.alerts.isEmpty)
+        #expect(try site.refusal(of: site.web, on: PoolScene.three) == nil && site.alerts.isEmpty)
     }
 
     @Test("a server with an old copy cannot renew the mark, and a report about a former mark is void")
@@ -103,7 +106,7 @@ struct OldCopyTests {
         site.scene.apply(.repository(.numbered(site.main.id), .marked(late)), by: .server(PoolScene.three))
 
         #expect(first != second && site.main.mark == second)
-        #expect(site.refusal(of: site.web, on: PoolScene.three) == .oldCopy)
+        #expect(try site.refusal(of: site.web, on: PoolScene.three) == .oldCopy)
     }
 
     @Test("a guest on an old copy runs on, is not called protected, and starts nowhere until an operator gives up its writes")
@@ -119,9 +122,9 @@ struct OldCopyTests {
         #expect(!SpareSearch(for: try #require(state.machines[stray]), state).succeeds(in: state))
         #expect(site.accept(on: PoolScene.one) == Message.noCopyToAccept.code)
         site.scene.fence(PoolScene.three)
-        #expect(site.refusal(of: stray, on: PoolScene.two) == .oldCopy)
+        #expect(try site.refusal(of: stray, on: PoolScene.two) == .oldCopy)
         #expect(site.accept(on: PoolScene.one) == nil)
-        #expect(site.refusal(of: stray, on: PoolScene.two) == nil)
+        #expect(try site.refusal(of: stray, on: PoolScene.two) == nil)
     }
 
     @Test("a guest whose storage has caught up is no stray")
@@ -143,14 +146,14 @@ struct OldCopyTests {
         #expect(site.accept() == Message.copiesDiffer.code)
         #expect(site.accept(on: PoolScene.two) == Message.newerStorageInUse.code)
         site.scene.fence(PoolScene.one)
-        #expect(site.refusal(of: site.web, on: PoolScene.two) == .oldCopy)
+        #expect(try site.refusal(of: site.web, on: PoolScene.two) == .oldCopy)
 
         #expect(site.accept() == nil)
         site.renew(on: PoolScene.three)
         #expect(site.main.mark?.server == PoolScene.one)
         site.renew(on: PoolScene.two)
 
-        #expect(site.main.mark?.server == PoolScene.two && site.refusal(of: site.web, on: PoolScene.two) == nil)
+        #expect(try site.main.mark?.server == PoolScene.two && site.refusal(of: site.web, on: PoolScene.two) == nil)
         #expect(site.scene.state.machines[site.web]?.generationID != former)
         #expect(site.scene.state.events.events.contains { $0.message.code == Message.oldCopyAccepted.code })
     }

@@ -1,5 +1,7 @@
 """Finds the changes of an OpenAPI document that break a client of the former one. A change that no rule allows counts as a break."""
 
+import re
+
 PROSE = {"description", "summary", "example", "examples", "deprecated", "tags"}
 LOWER = {"minimum", "minLength", "minItems"}
 UPPER = {"maximum", "maxLength", "maxItems"}
@@ -7,6 +9,8 @@ LIMITS = LOWER | UPPER | {"enum", "pattern", "uniqueItems", "propertyNames"}
 # The keys of these objects are names, and more of them may come.
 TABLES = {"properties", "responses", "content", "headers"}
 REQUEST = {"parameters", "requestBody"}
+# The pattern of words with commas between them. It is an enum in another form.
+WORD_LIST = re.compile(r"\^\(\(([a-z|-]+)\)\(,\(\1\)\)\*\)\?\$")
 
 
 class Comparison:
@@ -65,4 +69,6 @@ def is_allowed(key, old, new, is_request):
         return new is None if is_request else old is None
     if key == "enum":
         return set(old) <= set(new)
+    if key == "pattern" and all(lists := [WORD_LIST.fullmatch(each) for each in (old, new)]):
+        return is_allowed("enum", *(each[1].split("|") for each in lists), is_request)
     return key in LOWER and new < old or key in UPPER and new > old

@@ -73,7 +73,9 @@ class PlantedChanges(unittest.TestCase):
             ({}, {"required": ["a"]}, True, False), ({"required": ["a"]}, {}, False, True),
             ({"enum": ["a"]}, {"enum": ["a", "b"]}, False, False), ({"enum": ["a"]}, {"enum": ["b"]}, True, True),
             ({"maximum": 2}, {"maximum": 3}, False, False), ({"items": {"minimum": 0}}, {"items": {"minimum": 1}}, True, True),
-            ({}, {"pattern": "a"}, True, False), ({}, {"not": {}}, True, True),
+            ({}, {"pattern": "a"}, True, False), ({}, {"not": {}}, True, True), ({"pattern": "a"}, {"pattern": "a|b"}, True, True),
+            ({"pattern": "^((a)(,(a))*)?$"}, {"pattern": "^((a|b)(,(a|b))*)?$"}, False, False),
+            ({"pattern": "^((a|b)(,(a|b))*)?$"}, {"pattern": "^((a|c)(,(a|c))*)?$"}, True, True),
         ]:
             self.assertEqual(is_broken(document(old, {}), document(new, {})), of_request, (old, new))
             self.assertEqual(is_broken(document({}, old), document({}, new)), of_answer, (old, new))
