@@ -1,3 +1,4 @@
+import AgentCore
 import AgentPorts
 import PoolModel
 import PoolStateMachine
@@ -126,6 +127,44 @@ struct CopyGuardTests {
 
         #expect(scene.holders == [alpha])
         #expect(try await scene.admits(domain, on: charlie))
+    }
+
+    @Test("a quick change of the mount needs a witness too")
+    func noticesRemount() async throws {
+        let scene = try CopyScene()
+        let domain = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        try #require(try await scene.admits(domain, on: charlie))
+        scene.remount(scene.copy(), on: charlie)
+        try scene.boot(bravo)
+
+        #expect(try await scene.admits(domain, on: charlie) == false)
+    }
+
+    @Test("a write that was under way certifies no replica")
+    func distrustsSingleWrite() async throws {
+        let scene = try CopyScene()
+        _ = try await scene.runMachine()
+        await scene.pass(seconds: 100)
+        let replica = scene.copy()
+        await scene.pass(seconds: 100)
+
+        scene.world.withLock { $0.successor = replica }
+        await scene.pass(seconds: 20)
+
+        #expect(scene.holders == [alpha, bravo, charlie])
+    }
+
+    @Test("a server records its mark only if a witness writes to the same storage, or after a minute")
+    func needsSecond() {
+        let marks = (1...2).map { RepositoryMark(server: bravo, serial: $0, index: .zero, time: .zero) }
+        var duty = MarkDuty()
+
+        let answers = [(0, 0), (0, 3), (1, 6), (1, 59), (1, 60)].map { mark, second in
+            duty.isSeconded(by: [marks[mark]], at: .zero + .seconds(second))
+        }
+
+        #expect(answers == [false, false, true, false, true])
     }
 
     @Test("a repository in use costs the log two entries a minute")

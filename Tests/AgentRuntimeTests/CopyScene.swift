@@ -11,9 +11,12 @@ import Testing
 final class CopyScene: ClockPort {
     struct World {
         var seconds: Int64 = 0
-        var copies: [[ServerID: RepositoryMark]] = [[:]]
+        var copies: [[ServerID: [MarkBlock: RepositoryMark]]] = [[:]]
+        /// The copy that replaces the storage of all servers during the next write.
+        var successor: Int?
         /// The copy that each server sees, if that is not the first one.
         var mounts: [ServerID: Int] = [:]
+        var remounts: [ServerID: Int] = [:]
     }
 
     struct Mount: RepositoryMarkPort {
@@ -21,11 +24,18 @@ final class CopyScene: ClockPort {
         let server: ServerID
 
         func mark(of writer: ServerID, in place: RepositoryPlace) -> RepositoryMark? { marks(in: place).first { $0.server == writer } }
+        func mount(of place: RepositoryPlace) -> UInt64 { scene.world.withLock { UInt64($0.remounts[server] ?? 0) } }
+
         func marks(in place: RepositoryPlace) -> [RepositoryMark] {
-            scene.world.withLock { Array($0.copies[$0.mounts[server] ?? 0].values) }
+            let pairs = scene.world.withLock { $0.copies[$0.mounts[server] ?? 0].values }
+            return pairs.filter { $0.count == 2 }.compactMap { $0.values.min { ($0.index, $0.serial) < ($1.index, $1.serial) } }
         }
-        func write(_ mark: RepositoryMark, in place: RepositoryPlace) {
-            scene.world.withLock { $0.copies[$0.mounts[server] ?? 0][mark.server] = mark }
+
+        func write(_ mark: RepositoryMark, to block: MarkBlock, in place: RepositoryPlace) {
+            scene.world.withLock { world in
+                if let successor = world.successor.take() { world.copies[0] = world.copies[successor] }
+                world.copies[world.mounts[server] ?? 0][mark.server, default: [:]][block] = mark
+            }
         }
     }
 
@@ -93,6 +103,12 @@ final class CopyScene: ClockPort {
     }
 
     func mount(_ copy: Int, on servers: ServerID...) { world.withLock { for server in servers { $0.mounts[server] = copy } } }
+
+    /// Like `mount`, but the server can tell the new mount from the former one.
+    func remount(_ copy: Int, on server: ServerID) {
+        mount(copy, on: server)
+        world.withLock { $0.remounts[server, default: 0] += 1 }
+    }
 
     /// Lets the duties of all servers run.
     func pass(seconds: Int) async {

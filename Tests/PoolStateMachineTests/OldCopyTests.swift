@@ -120,22 +120,50 @@ struct OldCopyTests {
         let holder = try #require(state.servers[PoolScene.three])
         #expect(state.machinesToRescue(on: holder, from: state.repositoriesLost(by: holder)).isEmpty)
         #expect(!SpareSearch(for: try #require(state.machines[stray]), state).succeeds(in: state))
-        #expect(site.accept(on: PoolScene.one) == Message.noCopyToAccept.code)
+        #expect(site.accept(on: PoolScene.one) == Message.strayStillPlaced.code)
         site.scene.fence(PoolScene.three)
         #expect(try site.refusal(of: stray, on: PoolScene.two) == .oldCopy)
         #expect(site.accept(on: PoolScene.one) == nil)
         #expect(try site.refusal(of: stray, on: PoolScene.two) == nil)
     }
 
-    @Test("a guest whose storage has caught up is no stray")
-    func clearsStray() throws {
+    @Test("a new mount frees no guest that runs on the copy, and nothing copies its disks")
+    func keepsStray() throws {
         var site = try Site()
         site.report(Self.old, on: PoolScene.one)
-        let strays = site.main.strayMachines
 
         site.report(.current, on: PoolScene.one)
 
-        #expect(strays == [site.web] && site.main.strayMachines.isEmpty)
+        #expect(try site.refusal(of: site.web, on: PoolScene.two) == .oldCopy)
+        let disk = try #require(site.scene.state.volumes.values.first)
+        let clone = StorageJob(id: TaskID(1), subject: .make(VolumeID(99), .copy(of: .numbered(disk.id), size: nil)))
+        #expect(site.scene.state.obstacle(ofStraysReadBy: clone)?.code == Message.strayRefused.code)
+    }
+
+    @Test("a repository cannot leave the pool while a server has an old copy")
+    func keepsRepository() throws {
+        var site = try Site()
+        site.report(Self.old, on: PoolScene.three)
+
+        let outcome = site.scene.apply(.repository(.numbered(site.main.id), .remove))
+
+        guard case .refused(let refusal) = outcome else { throw SceneError(outcome: outcome) }
+        #expect(refusal.message.code == Message.oldCopyRefused.code)
+    }
+
+    @Test("an operator's word counts for a replica that has the recorded mark, but no suspended guest meets its disks")
+    func acceptsYoungReplica() throws {
+        var site = try Site()
+        let former = site.scene.state.machines[site.web]?.generationID
+        #expect(site.accept() == Message.noCopyToAccept.code)
+        site.scene.apply(.suspendMachine(site.web))
+        site.scene.observe(site.web, .suspended)
+        #expect(site.accept() == Message.suspendedBeforeAcceptance.code)
+        site.scene.apply(.stopMachine(site.web, force: true))
+
+        #expect(site.accept() == nil)
+
+        #expect(site.scene.state.machines[site.web]?.generationID != former)
     }
 
     @Test("a replica is accepted only while nothing runs on newer storage, and its machines get new generation IDs")

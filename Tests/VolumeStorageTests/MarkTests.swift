@@ -13,12 +13,17 @@ struct MarkTests {
         RepositoryMark(server: ServerID(server), serial: serial, index: LogIndex(7), time: PoolTime(milliseconds: 1_800_000_000_000))
     }
 
-    @Test("each server has its own mark, and a probe overwrites none", arguments: kinds)
+    private static func write(_ mark: RepositoryMark, _ world: EngineWorld) async throws {
+        for block in MarkBlock.allCases { try await world.storage.write(mark, to: block, in: world.place) }
+    }
+
+    @Test("each server has its own mark, which needs both blocks, and a probe overwrites none", arguments: kinds)
     func keepsMarks(kind: RepositoryKind) async throws {
         let world = try await EngineWorld(kind)
         #expect(try await world.storage.marks(in: world.place).isEmpty)
 
-        for mark in [Self.mark(1, 100), Self.mark(2, 5), Self.mark(1, 6)] { try await world.storage.write(mark, in: world.place) }
+        for mark in [Self.mark(1, 100), Self.mark(2, 5), Self.mark(1, 6)] { try await Self.write(mark, world) }
+        for mark in [Self.mark(2, 6), Self.mark(3, 1)] { try await world.storage.write(mark, to: .first, in: world.place) }
         try await world.storage.probe(world.place)
 
         #expect(try await world.storage.mark(of: ServerID(1), in: world.place) == Self.mark(1, 6))
@@ -30,13 +35,15 @@ struct MarkTests {
     @Test("no pool takes a repository over while its owner writes marks there", arguments: kinds, [0, 1, 2])
     func waitsForOwner(kind: RepositoryKind, laterMarks: UInt64) async throws {
         let world = try await EngineWorld(kind)
-        try await world.storage.write(Self.mark(1, 100), in: world.place)
+        try await Self.write(Self.mark(1, 100), world)
         let waits = Atomic<UInt64>(0)
         let other = world.fixture.storage(pool: 9) { [storage = world.storage, place = world.place] settings in
             settings.waitForBeats = {
                 let number = waits.add(1, ordering: .relaxed).newValue
                 guard number <= laterMarks else { return }
-                #expect(throws: Never.self) { try storage.engine(for: place).markArea().write(Self.mark(1, number), of: storage.pool) }
+                #expect(throws: Never.self) {
+                    try storage.engine(for: place).markArea().write(Self.mark(1, number), to: .first, of: storage.pool)
+                }
             }
         }
 

@@ -20,6 +20,8 @@ package final class VolumeStorage: VolumePort {
         var isEnding = false
         /// The repositories that have not answered yet. A server that hangs must not collect threads.
         var looks: Set<RepositoryPlace> = []
+        /// The repositories with a write of a mark that has not ended.
+        var markWrites: Set<RepositoryPlace> = []
         /// The last look at each repository that this server saw.
         var sightings: [RepositoryPlace: (sighting: RepositorySighting, time: MonotonicInstant)] = [:]
         /// The number of searches for missing files that have not ended.
@@ -313,7 +315,7 @@ extension StorageStop {
 }
 
 /// Does something when a piece of work has ended. Also if the work never begins, because too much other work waits.
-private final class WorkEnd: Sendable {
+final class WorkEnd: Sendable {
     private let isReached = Atomic(false)
     private let action: @Sendable () -> Void
 

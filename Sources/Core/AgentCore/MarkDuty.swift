@@ -7,8 +7,7 @@ package import PoolStateMachine
 package struct MarkDuty: Sendable {
     /// The result of a search for the recorded mark.
     package enum Sight: Hashable, Sendable {
-        /// `found` is the content of the block that has the recorded mark.
-        case current(found: RepositoryMark?)
+        case current
         case old(writtenAt: PoolTime?)
     }
 
@@ -26,6 +25,9 @@ package struct MarkDuty: Sendable {
     /// The log gets a mark only after this time. So storage that loses its last seconds in a crash is no old copy.
     private static let settling: Duration = .seconds(10)
 
+    /// The time after which a server records its mark although it finds none of its witnesses.
+    private static let lonelyPause: Duration = .seconds(60)
+
     /// The index at which this server last began to see the repository. Nil after a proof that its storage is newer than that.
     package private(set) var unprovenSince: LogIndex?
     private var isMounted: Bool = false
@@ -41,6 +43,9 @@ package struct MarkDuty: Sendable {
     /// This server's marks that the log may still get, the oldest first.
     private var written: [(mark: RepositoryMark, at: MonotonicInstant)] = []
     private var serial: UInt64 = 0
+    private var mount: UInt64?
+    /// The marks of the witnesses at the last attempt to record one of this server, with the time of the first attempt.
+    private var witnessed: (marks: [RepositoryMark], since: MonotonicInstant)?
 
     package init() {}
 
@@ -54,6 +59,8 @@ package struct MarkDuty: Sendable {
         if situation.repository.mark != recorded {
             recorded = situation.repository.mark
             recordedAt = now
+            isUrgent = false
+            witnessed = nil
             if recorded?.server != situation.server { lookedAt = nil }
         }
         let hasArrival: Bool = situation.company.contains { $0.key != situation.server && company[$0.key] != $0.value }
@@ -75,6 +82,22 @@ package struct MarkDuty: Sendable {
 
     package mutating func beginLook(at now: MonotonicInstant) { lookedAt = now }
 
+    /// Takes the number of the mount at the repository's path. A quick change of the mount never shows in the server's facts.
+    package mutating func note(mount number: UInt64, _ situation: MarkSituation) {
+        if let mount, mount != number { unprovenSince = situation.index }
+        mount = number
+    }
+
+    /// Whether the log may get a mark of this server while other servers have guests on the repository. One of them must write to the
+    /// same storage, or a single server on a copy would outvote all others. If none does, one side must win in the end.
+    ///
+    /// - Parameter marks: the marks of these witnesses in this server's storage.
+    package mutating func isSeconded(by marks: [RepositoryMark], at now: MonotonicInstant) -> Bool {
+        let former: (marks: [RepositoryMark], since: MonotonicInstant) = witnessed ?? (marks: marks, since: now)
+        witnessed = (marks: marks, since: former.since)
+        return marks.contains { !former.marks.contains($0) } || now - former.since >= Self.lonelyPause
+    }
+
     package mutating func noteProof() { unprovenSince = nil }
 
     /// Announces that a guest or a job is about to write.
@@ -94,15 +117,15 @@ package struct MarkDuty: Sendable {
         switch sight {
         case .old(let writtenAt):
             written = []
-            if situation.isAccepted { return .write(nextMark(after: nil, situation, time)) }
+            if situation.isAccepted { return .write(nextMark(situation, time)) }
             let isKnown: Bool = situation.oldCopy.map { $0.writtenAt == writtenAt } ?? false
             return isKnown ? nil : report(.old(writtenAt: writtenAt), situation).map(Step.report)
-        case .current(let found):
+        case .current:
             if situation.oldCopy != nil { return report(.current, situation).map(Step.report) }
             guard let usedUntil else { return nil }
             // One mark after the last use is enough. Another pool can then take the storage over.
             let needsMark: Bool = situation.isInUse || isUrgent || written.last.map { $0.mark.index < usedUntil } ?? true
-            return needsMark ? .write(nextMark(after: found, situation, time)) : settledRenewal(situation, at: now).map(Step.report)
+            return needsMark ? .write(nextMark(situation, time)) : settledRenewal(situation, at: now).map(Step.report)
         }
     }
 
@@ -110,12 +133,12 @@ package struct MarkDuty: Sendable {
     package mutating func wrote(_ mark: RepositoryMark, _ situation: MarkSituation, at now: MonotonicInstant) -> MarkReport? {
         written.append((mark: mark, at: now))
         guard isUrgent || situation.isAccepted else { return settledRenewal(situation, at: now) }
-        isUrgent = false
         return report(.renewed(mark), situation)
     }
 
-    private mutating func nextMark(after found: RepositoryMark?, _ situation: MarkSituation, _ time: PoolTime) -> RepositoryMark {
-        serial = max(serial, found?.serial ?? 0, recorded?.serial ?? 0) &+ 1
+    /// No number comes from the storage, where anybody may have written one.
+    private mutating func nextMark(_ situation: MarkSituation, _ time: PoolTime) -> RepositoryMark {
+        serial = max(serial, recorded?.serial ?? 0) &+ 1
         return RepositoryMark(server: situation.server, serial: serial, index: situation.index, time: time)
     }
 

@@ -42,8 +42,11 @@ package struct OldCopy: Hashable, Sendable {
         self.foundAt = foundAt
     }
 
-    /// The age in whole seconds, at least 1. Nil if the copy has no mark.
-    package func age(at time: PoolTime) -> Int64? { writtenAt.map { max(1, time.milliseconds / 1_000 - $0.milliseconds / 1_000) } }
+    /// The age in whole seconds, at least 1. Nil if the copy has no mark, or one from the future.
+    package func age(at time: PoolTime) -> Int64? {
+        guard let writtenAt, writtenAt <= time + .seconds(3_600) else { return nil }
+        return max(1, time.milliseconds / 1_000 - writtenAt.milliseconds / 1_000)
+    }
 }
 
 /// A server's report about the mark of a repository.

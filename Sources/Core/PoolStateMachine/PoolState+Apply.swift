@@ -140,6 +140,7 @@ extension PoolState {
         if case .compared(let newer) = request { return try NewerDescriptions.take(newer, in: repository, &self) }
         if case .marked(let report) = request { return try OldCopies.take(report, about: repository, &self) }
         if case .accept(let server) = request { return try OldCopies.accept(repository, on: server, &self) }
+        if case .remove = request { try OldCopies.approveRemoval(of: repository, self) }
         if case .remove = request { try AvailabilityReview(self).approveRemoval(of: repository) }
         if case .source(let source) = request { try SourceReview(self).check(source, for: try storage.existing(repository)) }
         var isGuarded = false

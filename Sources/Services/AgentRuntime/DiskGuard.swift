@@ -102,7 +102,11 @@ struct DiskGuard: Sendable {
                 try await probeRepositories(of: specification, in: state)
                 try await claim(disks, of: specification.ownership.machine, in: state)
                 let new: VirtualMachine? = starting(specification, in: state)
-                if new == nil { try await copies?.readmit(disks, in: state) } else { try await copies?.admit(disks, in: state) }
+                if new == nil {
+                    try await copies?.readmit(disks, of: specification.ownership.machine, in: state)
+                } else {
+                    try await copies?.admit(disks, in: state)
+                }
                 return try await activation.activate(disks, forNew: new, in: state)
             } catch {
                 let homes = disks.compactMap { state.volumes.at($0.path) }.compactMap { state.repositories[$0.repository] }

@@ -82,8 +82,17 @@ class Turn(Conditions):
 
     def end_copy(self):
         """All servers get the same storage again. If guests have written to the copy, an operator has to accept that storage."""
+        stopped = set()
+
         def is_settled():
             found = self.site.ask("GET", "/v1/repositories/main")
+            if "oldCopies" not in found:
+                for machine in set(found.get("strayMachines", [])) - stopped:
+                    self.site.record("ordered", name=machine)
+                    self.site.ovm("vm", "stop", machine, "--force")
+                    stopped.add(machine)
+            elif found["servers"]:
+                return False
             if "oldCopies" in found or "strayMachines" in found:
                 self.site.ovm("storage", "accept", "main")
                 return False
@@ -94,6 +103,8 @@ class Turn(Conditions):
         # A server with guests looks at the mark every 3 s.
         time.sleep(8)
         wait("the pool to use the storage again", is_settled)
+        for machine in sorted(stopped):
+            self.site.ovm("vm", "start", machine)
 
     def fill_disks(self, servers):
         before = {server: server.count_halts() for server in servers}

@@ -50,8 +50,8 @@ def statuses(world, checked):
                 yield "false-status", span.start, f"{speaker} wrongly reported {machine} as {status} on {server} for {length // SECOND} s."
 
 
-def recent(world, kind, at):
-    return [event for event in world.events[kind] if at - 3 * SECOND <= event["at"] <= at]
+def recent(world, kind, at, length=3 * SECOND):
+    return [event for event in world.events[kind] if at - length <= event["at"] <= at]
 
 
 def was_protected(world, domain):
@@ -130,6 +130,8 @@ def ends(world, checked):
         successor = world.successor(domain)
         at = min(domain.stop, successor.start if successor else world.end)
         if at == domain.stop and domain.fate not in ("stopped", "reset", "booted"):
+            continue
+        if any(order["name"] == domain.machine for order in recent(world, "ordered", at, LAG)):
             continue
         checked["no harm: a guest ends"] += 1
         before = range(max(domain.running & set(range(domain.start, at)), default=at) - THAW, at + 1)

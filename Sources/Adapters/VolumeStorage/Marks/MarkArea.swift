@@ -1,3 +1,4 @@
+import AgentPorts
 import Glibc
 import PoolModel
 import SystemBasics
@@ -15,18 +16,26 @@ enum MarkArea {
     static let offset: Int64 = SlotVolume.bytes - Int64(block * blocks)
     private static let programTime: Duration = .seconds(20)
 
+    /// The device and the inode of a folder. A LUN and a pool of Ceph keep their storage as long as they are connected.
+    func mount() throws(StorageStop) -> UInt64 {
+        guard case .folder(let root) = self else { return 0 }
+        var status: stat = stat()
+        guard fstat(root.descriptor, &status) == 0 else { throw .system("read \(root.path)", errno) }
+        return UInt64(status.st_dev) << 32 ^ UInt64(status.st_ino)
+    }
+
     func mark(of server: ServerID, in pool: PoolID) throws(StorageStop) -> RepositoryMark? {
-        Self.mark(in: try read(1, from: Self.number(of: server, in: pool))[...], of: pool)
+        Self.olderMark(in: try read(2, from: Self.number(of: server, in: pool))[...], of: pool)
     }
 
     func marks(of pool: PoolID) throws(StorageStop) -> [RepositoryMark] {
         let bytes: [UInt8] = try read(Self.blocks, from: 0)
-        return stride(from: 0, to: bytes.count, by: Self.block).compactMap { Self.mark(in: bytes[$0...], of: pool) }
+        return stride(from: 0, to: bytes.count, by: 2 * Self.block).compactMap { Self.olderMark(in: bytes[$0...], of: pool) }
     }
 
-    func write(_ mark: RepositoryMark, of pool: PoolID) throws(StorageStop) {
+    func write(_ mark: RepositoryMark, to target: MarkBlock, of pool: PoolID) throws(StorageStop) {
         let line: String = "ovm-mark \(pool) \(mark.server.number) \(mark.serial) \(mark.index.number) \(mark.time.milliseconds)\n"
-        let number: Int = Self.number(of: mark.server, in: pool)
+        let number: Int = Self.number(of: mark.server, in: pool) + target.rawValue
         switch self {
         case .folder(let root):
             guard let file = try root.open(Self.fileName, O_RDWR | O_CREAT)?.direct() else { return }
@@ -49,11 +58,13 @@ enum MarkArea {
     private static var firstBlock: Int { Int(offset) / block }
 
     /// Each pool begins elsewhere, so the marks of a pool survive a take-over and its way back.
-    private static func number(of server: ServerID, in pool: PoolID) -> Int { Int((pool.low &+ server.number) % UInt64(blocks)) }
+    private static func number(of server: ServerID, in pool: PoolID) -> Int { 2 * Int((pool.low &+ server.number) % UInt64(blocks / 2)) }
 
     private func read(_ count: Int, from first: Int) throws(StorageStop) -> [UInt8] {
         switch self {
         case .folder(let root):
+            // Anything else with this name has no marks. The alert about an old copy then shows that nothing can start.
+            guard try root.status(of: Self.fileName)?.isFile == true else { return [] }
             return try root.open(Self.fileName, O_RDONLY)?.direct().read(limit: count * Self.block, at: Int64(first * Self.block)) ?? []
         case .device(let path):
             return try Self.copy(["if=\(path)", "iflag=direct", "count=\(count)", "skip=\(Self.firstBlock + first)"], "read \(path)")
@@ -68,6 +79,11 @@ enum MarkArea {
         }
         guard end.status == 0 else { throw .system(action, EIO) }
         return bytes
+    }
+
+    private static func olderMark(in pair: ArraySlice<UInt8>, of pool: PoolID) -> RepositoryMark? {
+        guard let first = mark(in: pair, of: pool), let second = mark(in: pair.dropFirst(block), of: pool) else { return nil }
+        return (first.index, first.serial) < (second.index, second.serial) ? first : second
     }
 
     /// Anybody with access to the storage can write here, so the numbers stay far from an overflow.

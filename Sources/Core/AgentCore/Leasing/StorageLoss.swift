@@ -49,7 +49,9 @@ struct StorageLoss: Sendable {
         let awaited: [VirtualMachine] = others.filter { !isLastCall || !lost.contains(where: $0.writes) }
         let underWay: Int = awaited.count { $0.migration != nil }
         let untried: [VirtualMachineID] = awaited.filter { $0.status == .running && migratedAt[$0.id] == nil }.map(\.id)
-        if others.isEmpty || isLastCall && underWay == 0 && untried.isEmpty {
+        // A user chooses the speed of his migration.
+        let isOverdue: Bool = now - since >= Self.patience + Self.grace * 2
+        if others.isEmpty || isLastCall && (isOverdue || underWay == 0 && untried.isEmpty) {
             return [.lease(server: server.id, session: server.session, .ordered(.storageLost))]
         }
         let next: ArraySlice<VirtualMachineID> = untried.prefix(max(0, Self.migrationsAtOnce - underWay))

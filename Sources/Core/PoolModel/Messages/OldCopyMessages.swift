@@ -10,6 +10,7 @@ extension Message {
     package static let lacksWritesOfCopy = Message(code: "lacks-writes-of-copy")
     package static let newerStorageInUse = Message(code: "newer-storage-in-use")
     package static let noCopyToAccept = Message(code: "no-copy-to-accept")
+    package static let noStorageToAccept = Message(code: "no-storage-to-accept")
     package static let oldCopyAccepted = Message(code: "old-copy-accepted")
     package static let oldCopyFound = Message(code: "old-copy-found")
     package static let oldCopyGone = Message(code: "old-copy-gone")
@@ -18,4 +19,8 @@ extension Message {
     package static let serverLacksStorageToAccept = Message(code: "server-lacks-storage-to-accept")
     package static let settleStrayMachine = Message(code: "settle-stray-machine")
     package static let strayMachineReleased = Message(code: "stray-machine-released")
+    package static let strayRefused = Message(code: "stray-refused")
+    package static let strayStillPlaced = Message(code: "stray-still-placed")
+    package static let suspendedBeforeAcceptance = Message(code: "suspended-before-acceptance")
+    package static let youngCopyAccepted = Message(code: "young-copy-accepted")
 }

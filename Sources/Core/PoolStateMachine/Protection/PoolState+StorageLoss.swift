@@ -43,6 +43,8 @@ extension PoolState {
     /// A machine that writes there hangs too. And a user must not keep the machines of other groups down, by a pause or a pin.
     package func givesWay(_ machine: VirtualMachine, to stranded: [VirtualMachineID], on lost: [RepositoryPlace]) -> Bool {
         if lost.contains(where: machine.writes) { return true }
+        // Each member of its group can pause a machine, whoever owns it.
+        if machine.status == .paused, let group = machine.group, stranded.contains(where: { machines[$0]?.group != group }) { return true }
         guard let owner: Account = machine.owner.flatMap({ accounts[$0] }), owner.role < .manager else { return false }
         let own: Visibility = .some(account: owner.id, groups: machine.group.map { [$0] } ?? [])
         return stranded.compactMap { machines[$0] }.contains { !own.sees($0) }

@@ -40,42 +40,55 @@ enum OldCopies {
         guard known == nil || known?.writtenAt != writtenAt else { return }
         let copy: OldCopy = OldCopy(repository: repository.place.identity, writtenAt: writtenAt, foundAt: state.poolTime)
         set(copy, of: repository, on: server, &state)
-        let running: [VirtualMachineID] = state.machines(on: server.id).filter { state.isWriting($0, to: repository.id, on: server) }
+        let running: [VirtualMachineID] = Self.running(on: server, in: repository, state)
         setStrays(Set(repository.strayMachines + running), of: repository, &state)
         for machine in running.compactMap({ state.machines[$0] }) { WriteRecords.distrust(machine.requirements.diskPaths, &state) }
         let news: Message = .oldCopyFound(server: server.name, repository: repository.name, seconds: copy.age(at: state.poolTime))
         state.context.note(.repository, repository.name.text, .repositoryChanged, news)
     }
 
-    /// The guests that still run there have never left this storage.
+    /// Its strays stay: a guest keeps its files open in the copy, whatever is mounted at the path now.
     private static func clear(_ server: Server, of repository: Repository, _ state: inout PoolState) {
         set(nil, of: repository, on: server, &state)
-        setStrays(Set(repository.strayMachines).subtracting(state.machines(on: server.id)), of: repository, &state)
+        state.storage.store(repository, at: state.appliedIndex)
         state.context.note(
             .repository, repository.name.text, .repositoryChanged, .oldCopyGone(server: server.name, repository: repository.name))
         state.storage.assignWaitingJobs(state.surroundings, &state.context)
     }
 
-    /// The accepted copy has a new mark, which all other storage lacks. Each disk of the repository may have gone back in time.
+    /// The accepted copy has a new mark, which all other storage lacks.
     private static func replace(
         _ repository: Repository, by copy: OldCopy, on server: Server, _ mark: RepositoryMark, _ state: inout PoolState
     ) {
-        set(nil, of: repository, on: server, &state)
+        // A guest that runs on any other storage has memory that does not fit the accepted disks.
+        let others: [Server] = state.activeServers.filter { other in
+            other.isUp && other.oldCopy(of: repository.place.identity).map { $0.writtenAt == copy.writtenAt } != true
+        }
         var replaced: Repository = repository
         replaced.mark = mark
-        // A guest on another server is no stray any more as soon as that server finds the new mark.
-        let elsewhere: [VirtualMachineID] = repository.strayMachines.filter { id in
-            state.machines[id]?.placement.map { $0.server != server.id } == true
-        }
-        setStrays(Set(elsewhere), of: replaced, &state)
+        setStrays(Set(others.flatMap { running(on: $0, in: repository, state) }), of: replaced, &state)
+        set(nil, of: repository, on: server, &state)
         let news: Message = .oldCopyAccepted(repository: repository.name, server: server.name, seconds: copy.age(at: state.poolTime))
+        goBack(repository, on: server, news, &state)
+        state.storage.assignWaitingJobs(state.surroundings, &state.context)
+    }
+
+    /// Each disk of the repository may have gone back in time.
+    private static func goBack(_ repository: Repository, on server: Server, _ news: Message, _ state: inout PoolState) {
         state.context.note(.repository, repository.name.text, .repositoryChanged, news)
         WriteRecords.distrust(state.volumes.of(repository.id).compactMap { state.volumes[$0].map(state.path) }, &state)
-        let writers: [VirtualMachineID] = state.machines.stored.map(\.machine).filter { machine in
+        for writer in writers(to: repository, on: server, state).map(\.id) { GenerationIDs.renew(writer, &state) }
+    }
+
+    /// The machines with a writable disk in the repository, by number.
+    private static func writers(to repository: Repository, on server: Server, _ state: PoolState) -> [VirtualMachine] {
+        state.machines.stored.map(\.machine).filter { machine in
             state.repositories(of: machine.requirements.disks.filter(\.access.isWritten), on: server).contains(repository.id)
-        }.map(\.id)
-        for writer in writers.sorted() { GenerationIDs.renew(writer, &state) }
-        state.storage.assignWaitingJobs(state.surroundings, &state.context)
+        }.sorted { $0.id < $1.id }
+    }
+
+    private static func running(on server: Server, in repository: Repository, _ state: PoolState) -> [VirtualMachineID] {
+        state.machines(on: server.id).filter { state.isWriting($0, to: repository.id, on: server) }
     }
 
     // MARK: An operator's choice
@@ -86,14 +99,21 @@ enum OldCopies {
     {
         let repository: Repository = try state.storage.existing(reference)
         let server: Server = try chooseServer(named, for: repository, state)
-        guard var copy = server.oldCopy(of: repository.place.identity) else {
+        let known: OldCopy? = server.oldCopy(of: repository.place.identity)
+        if known == nil, repository.strayMachines.contains(where: { state.machines[$0] != nil }) {
             try releaseStrays(of: repository, &state)
             return .none
         }
         for witness in state.activeServers where witness.isUp && witness.reaches(repository.place) {
-            let running: [VirtualMachineID] = state.machines(on: witness.id).filter { state.isWriting($0, to: repository.id, on: witness) }
-            guard let name = running.compactMap({ state.machines[$0]?.name }).min() else { continue }
+            guard let name = running(on: witness, in: repository, state).compactMap({ state.machines[$0]?.name }).min() else { continue }
+            guard known != nil else { throw Refused(.repositoryInUse, .noCopyToAccept(repository: repository.name, vm: name)) }
             throw Refused(.repositoryInUse, .newerStorageInUse(vm: name, repository: repository.name, server: witness.name))
+        }
+        try requireNoneSuspended(writers(to: repository, on: server, state), repository)
+        guard var copy = known else {
+            // Only the operator knows of a replica that is younger than the recorded mark.
+            goBack(repository, on: server, .youngCopyAccepted(repository: repository.name), &state)
+            return .none
         }
         withdrawAcceptance(of: repository, &state)
         copy.acceptedIn = server.session
@@ -111,7 +131,7 @@ enum OldCopies {
             }
             return server
         }
-        guard let first = able.first else { throw Refused(.repositoryInUse, .noCopyToAccept(repository: repository.name)) }
+        guard let first = able.first else { throw Refused(.repositoryInUse, .noStorageToAccept(repository: repository.name)) }
         let ages: Set<PoolTime??> = Set(able.map { $0.oldCopy(of: repository.place.identity).map(\.writtenAt) })
         guard ages.count == 1 else { throw Refused(.repositoryInUse, .copiesDiffer(repository: repository.name)) }
         return first
@@ -121,12 +141,29 @@ enum OldCopies {
     private static func releaseStrays(of repository: Repository, _ state: inout PoolState) throws(Refused) {
         let strays: [VirtualMachine] = repository.strayMachines.compactMap { state.machines[$0] }
         let stopped: [VirtualMachine] = strays.filter { $0.placement == nil }
-        guard !stopped.isEmpty else { throw Refused(.repositoryInUse, .noCopyToAccept(repository: repository.name)) }
+        if stopped.isEmpty, let name = strays.map(\.name).min() {
+            throw Refused(.repositoryInUse, .strayStillPlaced(vm: name, repository: repository.name))
+        }
+        try requireNoneSuspended(stopped, repository)
         setStrays(Set(strays.map(\.id)).subtracting(stopped.map(\.id)), of: repository, &state)
         for machine in stopped {
             state.context.note(machine, .machineChanged, .strayMachineReleased(vm: machine.name, repository: repository.name))
             GenerationIDs.renewWithEvent(machine.id, &state)
         }
+    }
+
+    /// The saved memory of a guest would not fit its older disks.
+    private static func requireNoneSuspended(_ machines: [VirtualMachine], _ repository: Repository) throws(Refused) {
+        guard let name = machines.filter({ $0.status == .suspended }).map(\.name).min() else { return }
+        throw Refused(.repositoryInUse, .suspendedBeforeAcceptance(vm: name, repository: repository.name))
+    }
+
+    /// The mark would leave with the repository. After a new addition, the copy could then become the repository.
+    static func approveRemoval(of reference: RepositoryReference, _ state: PoolState) throws(Refused) {
+        let repository: Repository = try state.storage.existing(reference)
+        guard let holder = state.servers(withOldCopyOf: repository).first else { return }
+        let remedy: Message = .acceptOrMountRepository(repository: repository.name)
+        throw Refused(.repositoryInUse, .oldCopyRefused(server: holder.name, repository: repository.name, remedy: remedy))
     }
 
     // MARK: Storing

@@ -23,6 +23,18 @@ extension PoolState {
         repositories.values.filter { $0.strayMachines.contains(machine) }.min { $0.id < $1.id }?.name
     }
 
+    /// The reason why nobody may read or open the disks of this machine. Nil unless it has run on an old copy.
+    package func obstacle(ofStray id: VirtualMachineID) -> Message? {
+        guard let repository = repository(strayedFrom: id), let name = machines[id]?.name else { return nil }
+        return .strayRefused(vm: name, repository: repository, remedy: Message.settleStrayMachine(vm: name, repository: repository))
+    }
+
+    /// The same for the machines whose disks a job copies.
+    package func obstacle(ofStraysReadBy job: StorageJob) -> Message? {
+        guard let source = job.subject.source.flatMap({ volumes[$0] }) else { return nil }
+        return machines(having: source).sorted().lazy.compactMap(obstacle(ofStray:)).first
+    }
+
     var oldCopyFindings: [AlertFinding] {
         repositories.values.sorted { $0.id < $1.id }.compactMap { repository in
             let holders: [Server] = servers(withOldCopyOf: repository)

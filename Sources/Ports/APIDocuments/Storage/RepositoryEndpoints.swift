@@ -62,7 +62,7 @@ extension API {
             .post, "/v1/repositories/{name}/accept", for: .manager, "Continues a repository with a replica or an older copy.",
             """
             For managers. The server then writes a new mark into its copy, and leaves `oldCopies` of the repository. Refused while a \
-            machine runs on newer storage. If the server has no old copy, the stopped `strayMachines` continue with the present storage.
+            machine runs on newer storage, or is suspended. If the server has no old copy, the stopped `strayMachines` continue with the present storage.
             """,
             problems: [.notFound, .conflict])
     }

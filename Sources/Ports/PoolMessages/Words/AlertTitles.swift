@@ -5,8 +5,8 @@ import PoolModel
 /// A title has the notation and the arguments of its message. Its lists show two names, and a message inside it shows its own title.
 enum AlertTitles {
     static let all: [Message: String] = [
-        .alertOldCopy: "{servers>1?Servers {servers} see|Server {servers} sees} an old copy of repository {repository}",
-        .alertStrayMachines: "{vms} cannot start after a run on an old copy of repository {repository}",
+        .alertOldCopy: "An old copy of repository {repository} is mounted on {servers}",
+        .alertStrayMachines: "{vms} cannot migrate or start after a run on an old copy of repository {repository}",
         .alertAgentBlocked: "{effects}The agent of server {server} waits for an operator",
         .alertAgentCrashed: "The agent of server {server} has crashed",
         .alertAgentDown: "Server {server} is alive, but its agent does not answer",

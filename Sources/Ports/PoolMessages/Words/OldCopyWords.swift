@@ -9,13 +9,14 @@ enum OldCopyWords {
         """,
         .alertOldCopy: """
         {servers>1?Servers {servers:and} see|Server {servers} sees} an old copy of repository "{repository}", so no machine of that \
-        repository goes there. {seconds?The copy was {seconds:span} old when the pool found it|The age of the copy is unknown}.\
-        {count? These machines have run on the copy, and neither migrate nor start: {vms}.} => Mount the present storage there. If that \
-        storage is lost, accept the copy[ (`ovm storage accept {repository}`)].
+        repository goes there. {seconds?Its last mark was {seconds:span} old when the pool found it|The age of the copy is unknown}.\
+        {count? These machines have run on the copy, and neither migrate nor start: {vms}.} => {count?Stop those machines first. }Mount \
+        the present storage there. If that storage is lost, accept the copy[ (`ovm storage accept {repository}`)].
         """,
         .alertStrayMachines: """
-        These machines have run on an old copy of repository "{repository}", and do not start: {vms}. The present storage lacks their \
-        last writes. => To start them without those writes, accept the present storage[ (`ovm storage accept {repository}`)].
+        These machines have run on an old copy of repository "{repository}", and neither migrate nor start: {vms}. The present storage \
+        may lack their last writes. => To continue without those writes, stop the machines, and accept the present storage\
+        [ (`ovm storage accept {repository}`)].
         """,
         .copiesDiffer: """
         The servers see different copies of repository "{repository}". => Name the server that sees the right one\
@@ -23,7 +24,7 @@ enum OldCopyWords {
         """,
         .copyUnproven: """
         Server {server} does not find the latest writes of server {witness} in repository "{repository}", so it may see a copy. => Check \
-        that both servers have mounted the same storage.
+        that both servers have mounted the same storage, and that it is not full.
         """,
         .lacksWritesOfCopy: "may lack the last writes of this machine, which has run on an old copy of repository \"{repository}\"",
         .newerStorageInUse: """
@@ -31,8 +32,12 @@ enum OldCopyWords {
         To give up its newer data instead, first stop all machines that run on it.
         """,
         .noCopyToAccept: """
-        No working server sees an old copy of repository "{repository}", and no stopped machine has run on one. => Mount the replica on \
-        the servers first, and wait until the pool lists it[ (`ovm storage show {repository}`)].
+        Virtual machine {vm} runs on the storage of repository "{repository}" that you want to accept. The pool takes that storage for \
+        the present one. => If it is a replica, first stop all machines of the repository.
+        """,
+        .noStorageToAccept: """
+        No working server reaches repository "{repository}". => Mount the replica on the servers, and wait until the pool lists them\
+        [ (`ovm storage show {repository}`)].
         """,
         .oldCopyAccepted: """
         Repository "{repository}" continues with the copy that server {server} sees. {seconds?The copy is {seconds:span} old|The age of \
@@ -54,5 +59,15 @@ enum OldCopyWords {
         [ (`ovm storage accept {repository} --server SERVER`)].
         """,
         .strayMachineReleased: "Virtual machine {vm} continues without its writes to an old copy of repository \"{repository}\".",
+        .strayRefused: "Virtual machine {vm} has run on an old copy of repository \"{repository}\", so its disks may be outdated. {remedy}",
+        .strayStillPlaced: """
+        Virtual machine {vm} may still run on an old copy of repository "{repository}". => Stop it first[ (`ovm vm stop {vm}`)].
+        """,
+        .suspendedBeforeAcceptance: """
+        Virtual machine {vm} is suspended, and its memory may not fit the accepted disks of repository "{repository}". => Discard its \
+        memory first[ (`ovm vm stop {vm} --force`)].
+        """,
+        .youngCopyAccepted:
+            "Repository \"{repository}\" continues with storage that has the last recorded mark, but may lack later writes.",
     ]
 }

@@ -11,9 +11,15 @@ extension PoolClient {
                 throw .taskFailed(
                     cause: """
                         Server \(holder) has not written its mark into the copy of repository "\(name)". Check that the copy is writable, \
+                        that a `.ovm-marks` there is a regular file, \
                         and that no machine runs on other storage of the repository. Then repeat the command.
                         """)
             }
+            do { try await Task.sleep(for: .milliseconds(200)) } catch { break }
+        }
+        // The other servers with this copy find the mark within seconds. Starts before that would all go to one server.
+        for _ in 0..<25 {
+            guard try await repository(name).oldCopies?.contains(where: { $0.writtenAt == accepted.copy?.writtenAt }) == true else { break }
             do { try await Task.sleep(for: .milliseconds(200)) } catch { break }
         }
         return accepted
@@ -25,8 +31,12 @@ extension RepositoryText {
     package static func sentence(of accepted: AcceptedStorageDocument) -> String {
         let name: String = accepted.repository
         guard let copy = accepted.copy else {
+            guard !accepted.machines.isEmpty else {
+                return TextTable.printable(
+                    "Repository \"\(name)\" continues with this storage. It has the last mark that the pool has recorded.")
+            }
             let machines: String = accepted.machines.joined(separator: ", ")
-            return TextTable.printable("Repository \"\(name)\" keeps its present storage. It lacks the last writes of: \(machines).")
+            return TextTable.printable("Repository \"\(name)\" keeps its present storage. It may lack the last writes of: \(machines).")
         }
         let age: String? = accepted.ageSeconds.map { seconds in
             let unit: Int64 = [3_600, 60].first { seconds >= 2 * $0 } ?? 1

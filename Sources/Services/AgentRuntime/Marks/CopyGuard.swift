@@ -20,13 +20,14 @@ struct CopyGuard: Sendable {
     }
 
     /// Before the next domain of a guest that reboots. Only the proof of an old copy ends that guest.
-    func readmit(_ disks: [MachineDisk], in state: PoolState) async throws(VolumeError) {
+    func readmit(_ disks: [MachineDisk], of machine: VirtualMachineID?, in state: PoolState) async throws(VolumeError) {
+        if let obstacle = machine.flatMap(state.obstacle(ofStray:)) { throw VolumeError(.oldCopy, obstacle.words) }
         for id in written(disks, state) { try await refuseOldCopy(of: id) }
     }
 
     /// On the source of a migration. It writes a mark for the target.
     func release(_ machine: VirtualMachineID, in state: PoolState) async throws(VolumeError) {
-        try await readmit(state.machines[machine]?.openDisks ?? [], in: state)
+        try await readmit(state.machines[machine]?.openDisks ?? [], of: machine, in: state)
     }
 
     /// On the target of a migration. The storage must have a mark that the source has written since the migration began.
@@ -46,8 +47,11 @@ struct CopyGuard: Sendable {
         case .backup:
             guard let work = state.backups.job(task)?.work else { return }
             let disk: [MachineDisk] = work.disk.flatMap { state.volumes[$0] }.map { [MachineDisk(state.path(of: $0))] } ?? []
-            try await readmit(work.machine.flatMap { state.machines[$0]?.requirements.disks } ?? disk, in: state)
+            try await readmit(work.machine.flatMap { state.machines[$0]?.requirements.disks } ?? disk, of: work.machine, in: state)
         default:
+            if let obstacle = state.storageJobs[task].flatMap(state.obstacle(ofStraysReadBy:)) {
+                throw VolumeError(.oldCopy, obstacle.words)
+            }
             let places: [RepositoryPlace] = operation.touchedRepositories
             for id in state.repositories.values.filter({ places.contains($0.place) }).map(\.id).sorted() {
                 do throws(VolumeError) { try await admit(to: id) } catch { if error.kind == .oldCopy { throw error } }
@@ -61,12 +65,12 @@ struct CopyGuard: Sendable {
 
     private func admit(to id: RepositoryID) async throws(VolumeError) {
         guard let situation = await keeper.situation(of: id) else { return }
+        try await requireCurrent(id)
         if let since = await keeper.unprovenSince(id) {
             _ = try await awaitWitness(of: id, since: since, only: nil)
             await keeper.noteProof(id)
         }
-        try await requireCurrent(id)
-        let isAlone: Bool = situation.isInUse ? false : await witnesses(of: id).isEmpty
+        let isAlone: Bool = situation.isInUse ? false : await keeper.witnesses(of: id).isEmpty
         guard await keeper.open(id, isAlone: isAlone) else { return }
         // The first look makes the claim. The second one finds out whether a server with other storage has won.
         for _ in 0..<2 { try await requireCurrent(id) }
@@ -90,7 +94,7 @@ struct CopyGuard: Sendable {
         let end: ContinuousClock.Instant = .now + patience
         var pause: Duration = .milliseconds(10)
         while let repository = await keeper.situation(of: id)?.repository {
-            let living: [Server] = await witnesses(of: id).filter { $0.id == only ?? $0.id }
+            let living: [Server] = await keeper.witnesses(of: id).filter { $0.id == only ?? $0.id }
             guard let first = living.first else { break }
             let found: [RepositoryMark?] =
                 if let only { [try await storage.mark(of: only, in: repository.place)] } else {
@@ -107,14 +111,6 @@ struct CopyGuard: Sendable {
             pause = min(pause * 2, .milliseconds(500))
         }
         return false
-    }
-
-    private func witnesses(of id: RepositoryID) async -> [Server] {
-        let read: GatewayRead<[Server]> = await pool.read(.stale) { [server = keeper.server] state, _ in
-            state.repositories[id].map { state.witnesses(of: $0, besides: server) } ?? []
-        }
-        guard case .value(let found, _) = read else { return [] }
-        return found
     }
 
     private func ownName() async -> ServerName? {

@@ -40,7 +40,7 @@ actor MarkKeeper {
             .map(\.repository.id)
     }
 
-    /// The facts of the server already report storage that fails or hangs.
+    /// The facts of the server report storage that fails or hangs.
     func tend(_ id: RepositoryID) async {
         do throws(VolumeError) { _ = try await look(at: id) } catch { return }
     }
@@ -67,10 +67,12 @@ actor MarkKeeper {
         defer { occupied.remove(id) }
         guard let situation = await situation(of: id) else { return true }
         duties[id]?.beginLook(at: clock.now().monotonic)
+        let mount: UInt64 = try await storage.mount(of: situation.repository.place)
+        duties[id]?.note(mount: mount, situation)
         let sight: MarkDuty.Sight = try await search(situation.repository)
         let now: AgentTime = clock.now()
         switch duties[id]?.step(after: sight, situation, at: now.monotonic, time: now.wall) {
-        case .report(let report)?: await send(report, about: id)
+        case .report(let report)?: await send(report, situation)
         case .write(let mark)?: await write(mark, situation)
         case nil: break
         }
@@ -79,11 +81,11 @@ actor MarkKeeper {
     }
 
     private func search(_ repository: Repository) async throws(VolumeError) -> MarkDuty.Sight {
-        guard let recorded = repository.mark else { return .current(found: nil) }
+        guard let recorded = repository.mark else { return .current }
         // A read that meets a write can be torn, so one failure proves nothing.
         for _ in 0..<2 {
             let found: RepositoryMark? = try await storage.mark(of: recorded.server, in: repository.place)
-            if recorded.isProven(by: found) { return .current(found: found) }
+            if recorded.isProven(by: found) { return .current }
         }
         return .old(writtenAt: try await storage.marks(in: repository.place).map(\.time).max())
     }
@@ -91,15 +93,37 @@ actor MarkKeeper {
     /// Full storage takes no mark, and its guests must still start.
     private func write(_ mark: RepositoryMark, _ situation: MarkSituation) async {
         let id: RepositoryID = situation.repository.id
-        do throws(VolumeError) { try await storage.write(mark, in: situation.repository.place) } catch { return }
-        if let report = duties[id]?.wrote(mark, situation, at: clock.now().monotonic) { await send(report, about: id) }
+        do throws(VolumeError) {
+            try await storage.write(mark, to: .first, in: situation.repository.place)
+            // The first write may have waited for storage that was replaced meanwhile.
+            if !situation.isAccepted, try await search(situation.repository) != .current { return }
+            try await storage.write(mark, to: .second, in: situation.repository.place)
+        } catch { return }
+        if let report = duties[id]?.wrote(mark, situation, at: clock.now().monotonic) { await send(report, situation) }
     }
 
     /// The next look repeats a report that is lost or void.
-    private func send(_ report: MarkReport, about id: RepositoryID) async {
+    private func send(_ report: MarkReport, _ situation: MarkSituation) async {
         guard await pool.context().mastership.master != nil else { return }
-        _ = await pool.write(
-            .repository(.numbered(id), .marked(report)), principal: .server(server), reason: "", idempotency: nil, expected: nil)
+        if case .renewed = report.finding, !situation.isAccepted, await !isSeconded(situation.repository) { return }
+        let command: PoolCommand = .repository(.numbered(situation.repository.id), .marked(report))
+        _ = await pool.write(command, principal: .server(server), reason: "", idempotency: nil, expected: nil)
+    }
+
+    private func isSeconded(_ repository: Repository) async -> Bool {
+        let living: [ServerID] = await witnesses(of: repository.id).map(\.id)
+        guard !living.isEmpty else { return true }
+        let marks: [RepositoryMark]
+        do throws(VolumeError) { marks = try await storage.marks(in: repository.place) } catch { return false }
+        return duties[repository.id]?.isSeconded(by: marks.filter { living.contains($0.server) }, at: clock.now().monotonic) ?? false
+    }
+
+    func witnesses(of id: RepositoryID) async -> [Server] {
+        let read: GatewayRead<[Server]> = await pool.read(.stale) { [server] state, _ in
+            state.repositories[id].map { state.witnesses(of: $0, besides: server) } ?? []
+        }
+        guard case .value(let found, _) = read else { return [] }
+        return found
     }
 
     /// Reads the state, and lets each duty follow it.
