@@ -158,6 +158,7 @@ struct OldCopyTests {
         #expect(site.accept() == Message.noCopyToAccept.code)
         site.scene.apply(.suspendMachine(site.web))
         site.scene.observe(site.web, .suspended)
+        site.scene.observe(site.web, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
         #expect(site.accept() == Message.suspendedBeforeAcceptance.code)
         site.scene.apply(.stopMachine(site.web, force: true))
 

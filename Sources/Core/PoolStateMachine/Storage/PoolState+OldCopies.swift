@@ -1,6 +1,6 @@
 package import PoolModel
 
-// What placement, alerts and clients learn about old copies.
+// The facts about old copies, for placement, alerts and clients.
 extension PoolState {
     /// The servers that have mounted an old copy of a repository, by number. A dead server may come back with other storage.
     func servers(withOldCopyOf repository: Repository) -> [Server] {
