@@ -52,6 +52,8 @@ package enum StorageCaveat: String, Hashable, Sendable, CaseIterable {
     case oneCopy = "one-copy"
     /// Ceph has no manager, and so reports no space.
     case unknownSpace = "unknown-space"
+    /// Root has its rights on a filer, but its files show another owner.
+    case otherOwner = "other-owner"
 }
 
 extension StorageCaveat {
@@ -63,6 +65,7 @@ extension StorageCaveat {
         case .onePath: .caveatOnePath
         case .oneCopy: .caveatOneCopy
         case .unknownSpace: .caveatUnknownSpace
+        case .otherOwner: .caveatOtherOwner
         }
     }
 }

@@ -21,10 +21,17 @@ struct FilerTrial {
         var status = stat()
         fstat(descriptor, &status)
         close(descriptor)
-        guard !source.kind.takesDisks || status.st_uid == geteuid() else {
-            throw ConnectionFailure(fault: .denied, detail: "a new file of root belongs to user \(status.st_uid)")
+        // NFS 4 shows each owner as nobody if the filer has another ID domain.
+        let hasOtherOwner: Bool = source.kind.takesDisks && status.st_uid != geteuid()
+        guard !hasOtherOwner || Self.overridesModes(in: point) else {
+            let detail: String = "root's new file belongs to user \(status.st_uid), and root lacks its rights: it needs no_root_squash"
+            throw ConnectionFailure(fault: .denied, detail: detail)
         }
-        do throws(StorageStop) { return try examine(name, in: point) } catch {
+        do throws(StorageStop) {
+            var offer: StorageOffer = try examine(name, in: point)
+            if hasOtherOwner { offer.caveats.append(.otherOwner) }
+            return offer
+        } catch {
             let failure = error.asConnectionFailure(.unsuitable)
             throw ConnectionFailure(fault: failure.fault, detail: failure.detail.replacing(point, with: source.description))
         }
@@ -59,6 +66,17 @@ struct FilerTrial {
             try file.sync()
             return hasSample(file)
         } catch { return false }
+    }
+
+    /// Only root can write into a folder without any permission. A file would prove nothing, because filers let its owner write it.
+    /// chown(2) fails for root too if the ID domains differ.
+    private static func overridesModes(in point: String) -> Bool {
+        let folder: String = "\(point)/\(newName())"
+        guard mkdir(folder, 0) == 0 else { return false }
+        defer { for path in [folder + "/inner", folder] { rmdir(path) } }
+        // An inherited access list can replace the mode of a new folder.
+        _ = chmod(folder, 0)
+        return mkdir(folder + "/inner", 0o700) == 0
     }
 
     /// All servers try the storage at the same time.

@@ -11,6 +11,7 @@ extension Message {
     package static let caveatNoDisks = Message(code: "caveat-no-disks")
     package static let caveatOneCopy = Message(code: "caveat-one-copy")
     package static let caveatOnePath = Message(code: "caveat-one-path")
+    package static let caveatOtherOwner = Message(code: "caveat-other-owner")
     package static let caveatUnknownSpace = Message(code: "caveat-unknown-space")
     package static let exposedSourceSecret = Message(code: "exposed-source-secret")
     package static let repositoryIsThick = Message(code: "repository-is-thick")

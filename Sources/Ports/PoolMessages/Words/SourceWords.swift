@@ -19,6 +19,10 @@ enum SourceWords {
         This pool of Ceph accepts writes with only one copy, so one failed disk can lose data. => Set its `min_size` to 2.
         """,
         .caveatOnePath: "A server has only one path to this LUN. Its guests wait while that path is down.",
+        .caveatOtherOwner: """
+        The files of root show another owner on this filer, such as nobody. The pool works all the same. => To see the right owners, set \
+        `Domain` in /etc/idmapd.conf of each server to the filer's ID domain of NFS 4.
+        """,
         .caveatUnknownSpace: "Ceph reports no free space, because it has no manager. => Start a manager of Ceph.",
         .exposedSourceSecret: """
         The password or key for the storage of the {backups?backup target|repository} "{name}". => Replace it at the storage. Then give \
