@@ -9,6 +9,21 @@ import Testing
         #expect(source.description == address && source.fault == nil)
     }
 
+    @Test("an address of NFS can choose the version", arguments: ["3", "4.1", "4.2"])
+    func version(version: String) throws {
+        let source = try #require(StorageSource(address: "nfs://nas/vms?version=\(version)"))
+
+        #expect(source == StorageSource(kind: .nfs, hosts: ["nas"], path: "/vms", version: version))
+        #expect(StorageSource(address: source.addressWithVersion) == source)
+    }
+
+    @Test(
+        "no other option of an address is dropped",
+        arguments: [
+            "nfs://a/b?version=", "nfs://a/b?version=4", "nfs://a/b?vers=3", "nfs://a/b?version=3?version=3", "smb://a/b?version=3",
+        ])
+    func otherOptions(address: String) { #expect(StorageSource(address: address)?.fault == Message.sourceAddressInvalid) }
+
     @Test("a WWN gets the name that multipath uses", arguments: ["", "0x", "naa.", "3"])
     func worldWideName(prefix: String) {
         #expect(StorageSource(address: "san:\(prefix)5000C500A1B2C3D4")?.path == "35000c500a1b2c3d4")

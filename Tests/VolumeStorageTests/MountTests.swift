@@ -111,6 +111,35 @@ struct MountTests {
         #expect(fault { _ = try filer.connector.trial(of: export, at: filer.point) } == .occupied)
     }
 
+    @Test("a chosen version of NFS is the only one that is mounted, and an operator's mount must have it")
+    func mountsChosenVersion() throws {
+        let filer = try StandInFiler()
+        let chosen = try #require(StorageSource(address: "nfs://nas/vol/vms?version=3"))
+        let missing = try #require(StorageSource(address: "nfs://nas/vol/vms?version=4.2"))
+
+        #expect(try filer.connector.trial(of: chosen, at: filer.point).version == "3")
+        #expect(fault { _ = try filer.connector.trial(of: missing, at: filer.point) } == .unsuitable)
+
+        write("nas:/vol/vms \(filer.point) nfs4 rw,hard,vers=4.1 0 0\n", to: filer.table)
+        #expect(fault { _ = try filer.connector.trial(of: chosen, at: filer.point) } == .occupied)
+    }
+
+    @Test("another version of NFS replaces an idle mount")
+    func remounts() async throws {
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        let connector = RecordingConnector()
+        let connections = makeConnections(connector, in: folder)
+
+        for version in ["4.1", "4.1", "3"] {
+            let source = StorageSource(kind: .nfs, hosts: ["nas"], path: "/vms", version: version)
+            try await connections.connect(StorageConnection(location: "/vms", source: source))
+        }
+
+        let ended = connector.calls.withLock { $0 }
+        #expect(ended == ["nfs://nas/vms"])
+    }
+
     @Test("a closed port is an answer, and an address without a route is none")
     func probesPort() {
         #expect(!PortProbe(host: "127.0.0.1", port: "1").isSilent())

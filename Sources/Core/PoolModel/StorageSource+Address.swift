@@ -2,10 +2,12 @@
 extension StorageSource {
     private static let mostHosts = 16
     private static let textBytes = 255
+    private static let versionMark: String = "?version="
 
     /// Reads an address as an operator writes it. `fault` checks the parts.
     ///
-    /// The forms `nfs://HOST`, `smb://HOST` and `iscsi://PORTALS` are for a scan, and have no path.
+    /// The forms `nfs://HOST`, `smb://HOST` and `iscsi://PORTALS` are for a scan, and have no path. An address of NFS can end with
+    /// `?version=3`, `4.1` or `4.2`.
     ///
     /// - Returns: nil for an unknown form, and for portals beside storage that is no SAN.
     package init?(address: String, portals: [String] = [], user: String = "", secret: String = "") {
@@ -15,7 +17,9 @@ extension StorageSource {
         }
         let schemes: [(text: String, kind: StorageProtocol)] = [("nfs://", .nfs), ("smb://", .smb), ("ceph://", .ceph), ("iscsi://", .san)]
         guard let scheme = schemes.first(where: { address.hasPrefix($0.text) }) else { return nil }
-        let rest = address.dropFirst(scheme.text.count)
+        // Any other question mark stays in the address, and `fault` refuses it.
+        let chosen: String? = scheme.kind == .nfs ? ["3", "4.1", "4.2"].first(where: { address.hasSuffix(Self.versionMark + $0) }) : nil
+        let rest = address.dropFirst(scheme.text.count).dropLast(chosen.map { Self.versionMark.count + $0.count } ?? 0)
         let list = rest.prefix { $0 != "/" }
         let tail = rest[list.endIndex...]
         var path = tail.split(separator: "/").joined(separator: "/")
@@ -23,8 +27,11 @@ extension StorageSource {
         // NFS 4 can export its root.
         if scheme.kind == .nfs && !tail.isEmpty || scheme.kind == .smb && !path.isEmpty { path = "/" + path }
         let hosts = list.split(separator: ",", omittingEmptySubsequences: false).map { String($0) }
-        self.init(kind: scheme.kind, hosts: hosts + portals, path: path, user: user, secret: secret)
+        self.init(kind: scheme.kind, hosts: hosts + portals, path: path, user: user, secret: secret, version: chosen ?? "")
     }
+
+    /// The address with the version of NFS, if the source has one.
+    package var addressWithVersion: String { version.isEmpty ? description : description + Self.versionMark + version }
 
     /// Multipath writes the type of the identifier before a WWN.
     private static func multipathName(of text: Substring) -> String {

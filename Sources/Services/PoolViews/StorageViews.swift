@@ -53,6 +53,7 @@ extension RepositoryDocument {
         strayMachines = strays.isEmpty ? nil : strays
         guard state.isComplete, let known = repository.source else { return }
         source = known.description
+        nfsVersion = known.version.isEmpty ? nil : known.version
         portals = known.kind == .san && !known.hosts.isEmpty ? known.hosts : nil
         lockedBy = repository.lock.flatMap { state.server($0.server)?.name.text }
         connections = StorageConnectionDocument.all(to: known, at: repository.place.location, state)

@@ -12,7 +12,10 @@ import { Table } from "./table.js";
 const KINDS = {
   path: { title: "A folder", example: "/OVS" },
   thinPool: { title: "An LVM thin pool", example: "vg0/thin" },
-  nfs: { title: "An NFS export", example: "nas/vol/vms", scheme: "nfs://", help: "The filer and its export. A scan needs only the filer." },
+  nfs: {
+    title: "An NFS export", example: "nas/vol/vms", scheme: "nfs://",
+    help: "The filer and its export. A scan needs only the filer. End with ?version=3, 4.1 or 4.2 to choose the version.",
+  },
   smb: {
     title: "An SMB share, for ISO files", example: "files/iso", scheme: "smb://",
     help: "The filer and its share. A scan needs only the filer.",
@@ -169,7 +172,14 @@ export const SourceDialog = ({ repository, onClose }) => html`
     onSubmit=${(form) =>
       request("PATCH", `/repositories/${part(repository.name)}`, { body: { source: sourceIn(form, form.get("address").trim()) } })
     }>
-    <${Field} label="Address" name="address" value=${repository.source} required data-focus help="It must lead to the same storage." />
+    <${Field}
+      label="Address"
+      name="address"
+      value=${repository.nfsVersion ? `${repository.source}?version=${repository.nfsVersion}` : repository.source}
+      required
+      data-focus
+      help="It must lead to the same storage."
+    />
     <${Access} kind=${repository.source?.split(":")[0] ?? ""} portals=${repository.portals} />
   <//>
 `;
@@ -192,7 +202,12 @@ const CONNECTION_COLUMNS = [
 export const ConnectionsDialog = ({ repository, onClose }) => html`
   <${Dialog} title=${`Connections to ${repository.name}`} onClose=${onClose}>
     <div class="fields">
-      <${Facts} facts=${[["Address", repository.source], ["Portals", repository.portals?.join(", ")], ["Locked by", repository.lockedBy]]} />
+      <${Facts}
+        facts=${[
+          ["Address", repository.source], ["NFS version", repository.nfsVersion], ["Portals", repository.portals?.join(", ")],
+          ["Locked by", repository.lockedBy],
+        ]}
+      />
       <${Table}
         label="Connections"
         items=${repository.connections ?? []}

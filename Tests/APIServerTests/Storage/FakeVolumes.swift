@@ -45,8 +45,8 @@ final class FakeVolumes: VolumePort {
     var parts: [Int] { state.withLock { $0.parts } }
 
     /// The result of each trial from now on.
-    func offer(_ content: StorageContent, at location: String) {
-        state.withLock { $0.offer = StorageOffer(address: location, location: location, content: content) }
+    func offer(_ content: StorageContent, at location: String, version: String = "") {
+        state.withLock { $0.offer = StorageOffer(address: location, location: location, content: content, version: version) }
     }
     var offered: StorageOffer? { state.withLock { $0.offer } }
 

@@ -50,6 +50,7 @@ struct StorageSearchTests {
     func passesOn() throws {
         let requests = [
             StorageSourceRequest(address: "nfs://nas"), StorageSourceRequest(address: "nfs://nas/"),
+            StorageSourceRequest(address: "nfs://nas/vms?version=3"),
             StorageSourceRequest(address: "iscsi://a,b"), StorageSourceRequest(address: "ceph://a,b/vms", user: "ovm", secret: "AQ=="),
             StorageSourceRequest(address: "san:0x6001405000000001", portals: ["a", "b"], user: "ovm", secret: "hush"),
         ]
@@ -131,6 +132,19 @@ struct StorageSearchTests {
         #expect(idle.status == 200)
         #expect(busy.status == 409)
         #expect(task.progress?.phase == TaskPhase.storageSilent.rawValue)
+    }
+
+    @Test("a chosen version of NFS is stored and shown, and no other one replaces it")
+    func choosesVersion() async throws {
+        let volumes = FakeVolumes()
+        let scene = try await add(#"{"address": "nfs://a/vms"}"#, at: "/srv/ovm/far", volumes).scene
+        volumes.offer(.thisPool, at: "/srv/ovm/far", version: "4.1")
+
+        let unsound = try await scene.send("PATCH", "/v1/repositories/far", #"{"source": {"address": "nfs://a/vms?version=4.2"}}"#)
+        let changed = try await scene.send("PATCH", "/v1/repositories/far", #"{"source": {"address": "nfs://a/vms?version=4.1"}}"#)
+
+        #expect(unsound.status == 409)
+        #expect(try changed.document(RepositoryDocument.self).nfsVersion == "4.1")
     }
 
     @Test("a failed trial names the servers, adds nothing, and shows no secret")

@@ -140,9 +140,10 @@ final class ConnectionWorker: Sendable {
         if Self.isOtherStorage(former, wanted.source), let failure = disconnect(present) {
             return ConnectionReport(location: wanted.location, failure: failure)
         }
-        // The kernel keeps the password of a mount. A mount that is in use works on, and is replaced when it is idle.
+        // The kernel keeps the password and the version of a mount. A mount that is in use works on, and is replaced when it is idle.
         let isNewLogin = former.user != wanted.source.user || (!former.secret.isEmpty && former.secret != wanted.source.secret)
-        if !former.kind.repositoryKind.hasFiles || !isNewLogin || disconnect(present) == nil { present = wanted }
+        let isNewVersion: Bool = !former.version.isEmpty && former.version != wanted.source.version
+        if !former.kind.repositoryKind.hasFiles || !(isNewLogin || isNewVersion) || disconnect(present) == nil { present = wanted }
         let chosen = connector(wanted.source.kind)
         chosen.remember(wanted)
         var report = ConnectionReport(location: wanted.location)

@@ -59,6 +59,9 @@ struct MountConnector: StorageConnector {
                 // A mount of the agent gives way to a new source.
                 let own = ConnectionRecord.all(settings).first { $0.location == folder }
                 try requireUsable(present, at: future, by: FilerClient(own?.source ?? source, settings, within: .zero))
+                guard own != nil || source.version.isEmpty || present.options.contains("vers=\(source.version)") else {
+                    throw ConnectionFailure(fault: .occupied, detail: "\(folder) is mounted with another version of NFS")
+                }
             } else {
                 try future.requireFree(settings)
             }

@@ -17,6 +17,7 @@ package struct RepositoryDocument: PageElement {
     package var overcommitPercent: Int?
     package var binMiB: Int?
     package var source: String?
+    package var nfsVersion: String?
     package var portals: [String]?
     package var connections: [StorageConnectionDocument]?
     package var lockedBy: String?
@@ -49,6 +50,7 @@ package struct RepositoryDocument: PageElement {
             Field("overcommitPercent", .whole(PoolLimits.overcommitPercents), "The limit for `allocatedMiB`, in percent of the capacity."),
             Field("binMiB", "The space that deleted volumes still take."),
             Field("source", "The address of storage that the agents connect. Only for readers who see the whole pool."),
+            Field("nfsVersion", "The version of NFS for new mounts of `source`."),
             Field("portals", "The iSCSI portals of a LUN."),
             Field("connections", "The connections to `source`, of the servers that are up and have tried it."),
             Field("lockedBy", .serverName, "The server that changes the volumes of a LUN at the moment."),

@@ -7,7 +7,10 @@ package struct StorageSourceRequest: APIObject {
     package static let schema = SchemaNotes(
         "StorageSource", "Storage that all servers connect.",
         [
-            Field("address", "`nfs://HOST/EXPORT`, `smb://HOST/SHARE`, `san:WWN` or `ceph://MONITORS/POOL`."),
+            Field(
+                "address",
+                "`nfs://HOST/EXPORT`, `smb://HOST/SHARE`, `san:WWN` or `ceph://MONITORS/POOL`. NFS can end with `?version=4.1`."
+            ),
             Field("portals", "The iSCSI portals of a LUN. Absent for Fibre Channel and SAS."),
             Field("user", "The user of SMB, CHAP or Ceph."),
             Field("secret", "The password or the key of that user. No answer has it."),

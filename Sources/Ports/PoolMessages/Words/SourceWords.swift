@@ -49,7 +49,7 @@ enum SourceWords {
         """,
         .sourceAddressInvalid: """
         The address of the storage is invalid. => Write nfs://HOST/EXPORT, smb://HOST/SHARE, san:WWN or ceph://MONITORS/POOL. Name each \
-        portal or monitor once, with commas between them.
+        portal or monitor once, with commas between them. NFS can end with ?version=3, 4.1 or 4.2.
         """,
         .sourceAlreadyUsed: """
         The {backups?backup target|repository} "{name}" already uses this storage. => Choose other storage, or another folder of it.

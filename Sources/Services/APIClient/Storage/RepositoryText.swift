@@ -26,6 +26,7 @@ package enum RepositoryText {
         list.add("kind", repository.kind)
         list.add("location", repository.location)
         if let source = repository.source { list.add("source", source) }
+        if let version = repository.nfsVersion { list.add("NFS version", version) }
         if let portals = repository.portals { list.add("portals", portals.joined(separator: ", ")) }
         list.add("identity", repository.identity)
         list.add("status", status: repository.status)

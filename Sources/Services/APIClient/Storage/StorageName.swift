@@ -3,7 +3,8 @@ package enum StorageName {
     /// `OVS` for `/OVS/`, and `thin` for `vg0/thin`.
     package static func repository(at path: String) -> String {
         guard !path.hasPrefix("san:") else { return plain("san-" + path.dropFirst(4).suffix(6).lowercased()) }
-        let last = path.split(separator: "/").last.map(String.init) ?? "root"
+        let place: Substring = path.hasPrefix("nfs://") ? path.prefix { $0 != "?" } : path[...]
+        let last = place.split(separator: "/").last.map(String.init) ?? "root"
         return String(plain(last).prefix(63))
     }
 

@@ -298,7 +298,7 @@ extension BackupAccess {
             guard secret.isEmpty || change.password != nil || filer.hosts == source?.hosts else {
                 throw APIRefusal(.badRequest, cause: "The share has a user.", remedy: "Give the password of that user too.")
             }
-            if let source, source.description == filer.description { filer.version = source.version }
+            if let source, source.description == filer.description, filer.version.isEmpty { filer.version = source.version }
             next.source = filer
             next.address = "\(Self.mountFolder)/\(name)"
         } else if change.user?.isEmpty == false || change.password?.isEmpty == false {

@@ -46,7 +46,7 @@ enum OpenAPIExample {
         "CreateRepository.source", "ChangeRepository.source", "StorageSource.portals", "StorageSource.user", "StorageSource.secret",
         "StorageSearch.path", "StorageSearch.local", "ServerOffers.fault", "ServerOffers.cause", "StorageOffer.detail",
         "StorageOffer.paths", "StorageConnection.fault", "StorageConnection.cause", "Repository.portals", "Repository.connections",
-        "Repository.lockedBy", "Repository.warnings", "JoinAnswer.warnings", "JoinChecked.warnings",
+        "Repository.lockedBy", "Repository.nfsVersion", "Repository.warnings", "JoinAnswer.warnings", "JoinChecked.warnings",
         "CreateMachine.devices", "ChangeMachine.devices", "Requirements.devices", "DeviceLocation.blockedReason",
         "ServerDevice.blockedCode",
         "ServerDevice.blockedReason", "DeviceSettings.removeServers", "DeviceSettings.removeGroups", "DeviceSettings.allowDifferentData",

@@ -62,6 +62,11 @@ struct StorageSearch: Handlers {
         let read = try await setting(of: request, isLocal: false)
         let answers = await ask(question, read.document)
         let offer = try StorageVerdict.offer(of: source.description, from: answers)
+        guard source.version.isEmpty || offer.version == source.version else {
+            throw APIRefusal(
+                .conflict, cause: "With NFS \(source.version), a server does not read back what it has written to \(source).",
+                remedy: "End the address with `?version=4.1`.")
+        }
         var tried = source
         tried.version = offer.version
         return (tried, offer)
@@ -128,7 +133,7 @@ struct StorageSearch: Handlers {
 
     /// The inverse of `source`. Nil for a scan of the present LUNs.
     static func request(for source: StorageSource) -> StorageSourceRequest? {
-        var wanted = StorageSourceRequest(address: source.description, user: source.user, secret: source.secret)
+        var wanted = StorageSourceRequest(address: source.addressWithVersion, user: source.user, secret: source.secret)
         guard source.kind == .san else { return wanted }
         if source.path.isEmpty {
             guard !source.hosts.isEmpty else { return nil }

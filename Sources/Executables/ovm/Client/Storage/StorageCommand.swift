@@ -33,6 +33,7 @@ struct StorageCommand: AsyncParsableCommand {
                 `ovm storage adopt` then brings back the machines, templates and disks.
 
                   ovm storage create nfs://nas/vol/vms
+                  ovm storage create 'nfs://nas/vol/vms?version=3'
                   ovm storage create smb://files/iso --user ovm
                   ovm storage create san:WWN --iscsi 10.0.1.5,10.0.2.5
                   ovm storage create ceph://mon1,mon2/vms --user ovm --key-file ovm.key
