@@ -87,9 +87,6 @@ struct KernelLUNMapper: LUNMapper {
     func cutOff(_ name: String) { SANProgram.dmsetup.run(["wipe_table", "--nolockfs", "--noflush", name] + Self.withoutUdev) }
 
     func clear(_ range: Range<Int64>, of name: String) throws(StorageStop) {
-        // Without `--force` it would refuse the signatures of a deleted disk.
-        try SANProgram.blkdiscard.output(
-            ["--force", "--zeroout", "--offset", "\(range.lowerBound)", "--length", "\(range.count)", path(of: name)],
-            to: "clear a new disk")
+        try LUNClearing(path: path(of: name), system: system).clear(range)
     }
 }

@@ -13,6 +13,7 @@ struct SANProgram: Sendable {
 
     static let blkdiscard = SANProgram(path: "/sbin/blkdiscard", debianPackage: "util-linux")
     static let dmsetup = SANProgram(path: "/sbin/dmsetup", debianPackage: "dmsetup")
+    static let fallocate = SANProgram(path: "/usr/bin/fallocate", debianPackage: "util-linux")
     static let iscsiadm = SANProgram(path: "/sbin/iscsiadm", debianPackage: "open-iscsi")
     static let multipath = SANProgram(path: "/sbin/multipath", debianPackage: "multipath-tools")
     static let multipathd = SANProgram(path: "/sbin/multipathd", debianPackage: "multipath-tools")
