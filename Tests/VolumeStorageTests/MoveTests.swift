@@ -123,6 +123,28 @@ struct MoveTests {
         #expect(!results.contains(.done) && !wasCopiedFirst)
     }
 
+    @Test("a disk does not travel to other sectors, in either direction", arguments: [true, false])
+    func keepsSectors(isToLarger: Bool) async throws {
+        let scene = try await Scene()
+        let pool = try LargeSectorPool()
+        let file = scene.volume("disks/web.img")
+        if isToLarger { await scene.perform(.create(file, size: Mebibytes(4)), attempt(2)) }
+        let device = if isToLarger { try pool.volume("web", for: 9) } else { try await pool.disk("web", label: "gpt") }
+        let disk = DiskTransfer(
+            original: isToLarger ? file : device, copy: isToLarger ? device : file, size: Mebibytes(4), isWritten: true, attempt: attempt(9)
+        )
+        let storage = pool.storage
+        let (there, back) = (MemoryStream(), MemoryStream())
+
+        async let received = storage.receive(disk, over: DiskLink(outgoing: back, incoming: there))
+        let sent = await storage.send(disk, over: DiskLink(outgoing: there, incoming: back), progress: { _ in }) { .done }
+        let answer = await received
+
+        #expect(sent != .done)
+        #expect("\(answer)".contains("made for sectors of \(isToLarger ? 512 : 4_096) bytes"))
+        withExtendedLifetime((scene, pool)) {}
+    }
+
     @Test("an unfinished copy does not go to the bin")
     func discards() async throws {
         let scene = try await Scene()

@@ -23,6 +23,11 @@ extension VolumeStorage {
                         usesCache: !source.isTest, progress: work.progress)
                 } catch { throw VolumeError(error, reading: source) }
             }
+            // The last repository with the former sectors may be lost. The bytes must come back all the same.
+            if source.allowsHoles { return nil }
+            try await threads.run { (_) throws(StorageStop) in
+                try DiskSectors.requireRestored(OpenFile.device(at: draft, writable: false), as: work.volume)
+            }
             return nil
         }
         if let pieces = lost.numbers.withLock({ $0 }) {

@@ -34,6 +34,10 @@ extension VolumeStorage {
             } catch { failure = error }
             if scratch != nil { await discard(work, draftOf: copy) }
             if let failure { throw failure }
+            if member.isCD { return nil }
+            try await threads.run { (_) throws(StorageStop) in
+                try DiskSectors.requireImported(OpenFile.device(at: draft, writable: false), as: work.volume)
+            }
             return nil
         }
     }

@@ -148,11 +148,17 @@ extension VolumeStorage {
         } catch { return }
     }
 
-    /// - Parameter length: the exact length of the disk that will be copied into the volume.
-    func create(_ work: Work, _ size: Mebibytes, holding length: Int64 = 0) async throws(StorageStop) -> StorageFindings {
+    /// - Parameters:
+    ///   - length: the exact length of the disk that will be copied into the volume.
+    ///   - sectors: the sectors of that disk.
+    func create(
+        _ work: Work, _ size: Mebibytes, holding length: Int64 = 0, with sectors: DiskSectors? = nil
+    ) async throws(StorageStop) -> StorageFindings {
         try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (_) throws(StorageStop) in
-                _ = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes(holding: length), sharing: nil)
+                let bytes: Int64 = size.bytes(holding: length)
+                let draft: VolumeDraft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: bytes, sharing: nil)
+                if let sectors { try sectors.require(on: draft.file, as: work.volume) }
             }
             return nil
         }
@@ -191,6 +197,7 @@ extension VolumeStorage {
                 let original = try source.open(original.file)
                 let length = try original.length()
                 guard length <= size.bytes else { throw StorageStop.tooLarge(original.path, bytes: length) }
+                try DiskSectors(of: original).require(on: draft.file, as: work.volume)
                 // A thick draft has its space already.
                 if !repository.kind.isThick { try work.engine.requireSpace(for: original.status().allocatedBytes) }
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }

@@ -36,6 +36,26 @@ extension VolumeStorage: DiskCarrier {
     }
 }
 
+/// The first 8 bytes of a disk that travels: four bits for its sectors, and its exact length.
+///
+/// Release 0.1.0 reads all bits as the length, and ignores one that does not fit the disk's size.
+private struct DiskHeader: Sendable {
+    let length: Int64
+    let sectors: DiskSectors
+
+    var bytes: [UInt8] {
+        let number: UInt64 = UInt64(sectors.code) << 60 | UInt64(length)
+        return withUnsafeBytes(of: number.bigEndian) { [UInt8]($0) }
+    }
+}
+
+extension DiskHeader {
+    init(bytes: [UInt8]) {
+        let number: UInt64 = bytes.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+        self.init(length: Int64(number & (UInt64.max >> 4)), sectors: DiskSectors(code: UInt8(number >> 60)))
+    }
+}
+
 /// The sending end of a disk that travels with its machine.
 private struct DiskSender: Sendable {
     let storage: VolumeStorage
@@ -73,10 +93,13 @@ private struct DiskSender: Sendable {
     /// Serves the tunnel while `work` runs an NBD client. Marks the end of the bytes only if `work` has succeeded.
     private func connected(_ work: () async throws -> Void) async {
         await tunnel.attempt {
-            let length = try await storage.length(of: disk.original)
+            let header: DiskHeader = try await storage.threads.run { (_) throws(StorageStop) -> DiskHeader in
+                let file: OpenFile = try storage.engine(for: disk.original.repository).open(disk.original.file)
+                return DiskHeader(length: try file.length(), sectors: try DiskSectors(of: file))
+            }
             let listener = try tunnel.listen()
             // The target starts its server after these bytes. QEMU does not wait long for a client.
-            try await tunnel.link.outgoing.write(withUnsafeBytes(of: length.bigEndian) { [UInt8]($0) })
+            try await tunnel.link.outgoing.write(header.bytes)
             let (worked, hasWorked) = AsyncStream.makeStream(of: Never.self)
             await withDiscardingTaskGroup { group in
                 group.addTask {
@@ -166,7 +189,8 @@ private struct DiskReceiver: Sendable {
     func receive() async throws {
         let engine = storage.engine(for: disk.copy.repository)
         let work = VolumeStorage.Work(engine: engine, volume: disk.copy, attempt: disk.attempt) { _ in }
-        _ = try await storage.create(work, disk.size, holding: receiveLength())
+        let header: DiskHeader = try await receiveHeader()
+        _ = try await storage.create(work, disk.size, holding: header.length, with: header.sectors)
         do throws(VolumeError) { try await storage.activate(disk.copy, for: .migrationTarget) } catch { throw StorageStop.failed(error) }
         await withDiscardingTaskGroup { group in
             group.addTask {
@@ -179,12 +203,12 @@ private struct DiskReceiver: Sendable {
         if tunnel.result == .done { try await tunnel.link.outgoing.finish() }
     }
 
-    /// The exact length of the disk comes first, in 8 bytes. An NBD client sends nothing before its server has greeted it.
-    private func receiveLength() async throws -> Int64 {
+    /// An NBD client sends nothing before its server has greeted it.
+    private func receiveHeader() async throws -> DiskHeader {
         var bytes: [UInt8] = []
         while bytes.count < 8, let more = try await tunnel.link.incoming.read() { bytes += more }
         guard bytes.count == 8 else { throw TransferFailure("The source server has sent no disk.") }
-        return bytes.reduce(Int64(0)) { $0 << 8 | Int64($1) }
+        return DiskHeader(bytes: bytes)
     }
 
     /// Runs qemu-nbd until its client has gone. Zeros take no space.

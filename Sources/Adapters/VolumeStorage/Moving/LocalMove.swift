@@ -76,6 +76,7 @@ struct LocalMove {
         try source.requireSound(original, of: storage.pool)
         try work.engine.activate(work.file, for: .migrationTarget)
         let (from, file) = (try source.open(original.file), try work.engine.open(work.file))
+        try DiskSectors(of: from).require(on: file, as: work.volume)
         // The engine has followed no link to this file.
         let descriptor = open("/proc/self/fd/\(file.descriptor)", O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else { throw .system("open \(file.path)", errno) }

@@ -68,7 +68,17 @@ struct SANEngine: StorageEngine {
             canClone: false, binned: group.volumes.compactMap(\.facts.binEntry).size)
     }
 
+    /// A LUN that is a repository already keeps its sectors.
+    private func requireUsualSectors() throws(StorageStop) {
+        let lvm: LUNMetadata = try metadata()
+        let bytes: Int = try OpenFile.device(at: lvm.device, writable: false).sectorBytes()
+        guard bytes != DiskSectors.usual, case .blank = try lvm.content() else { return }
+        throw DiskSectors.tooLarge(
+            bytes, of: "The LUN \(place.location)", remedy: "Make the LUN again with logical blocks of 512 bytes (512e) on the array.")
+    }
+
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
+        try requireUsualSectors()
         let identity = try locked { (lvm, file) throws(StorageStop) -> UniqueIdentifier in
             switch try lvm.content() {
             case .repository(let group):

@@ -1,6 +1,7 @@
 import AgentPorts
 import Glibc
 import PoolModel
+import ServerEnvironment
 
 /// A repository in a thin pool of LVM. Each volume is a logical volume, and clones are thin snapshots.
 ///
@@ -91,10 +92,24 @@ struct ThinPoolEngine: StorageEngine {
         }
         try requireOwner(of: pool)
         if let identity = identity(of: pool), pool["pool"] != nil { return identity }
+        if identity(of: pool) == nil { try requireUsualSectors() }
         try lvm.tag(pool, ["repository": (identity(of: pool) ?? place.identity).description, "pool": owner.description])
         guard let marked = try thinPool()?.pool else { return place.identity }
         try requireOwner(of: marked)
         return identity(of: marked) ?? place.identity
+    }
+
+    /// Each thin volume has the sectors of the pool's data device. That device has no path, so sysfs must tell them.
+    private func requireUsualSectors() throws(StorageStop) {
+        let name: String = [lvm.group, lvm.pool + "_tdata"].map { $0.replacing("-", with: "--") }.joined(separator: "-")
+        let blocks: String = "\(settings.system)/block"
+        let found: String? = SystemFile.names(in: blocks, limit: 100_000).first { SystemFile.line("\(blocks)/\($0)/dm/name") == name }
+        guard let found, let bytes: Int = Int(SystemFile.line("\(blocks)/\(found)/queue/logical_block_size") ?? ""),
+            bytes != DiskSectors.usual
+        else { return }
+        throw DiskSectors.tooLarge(
+            bytes, of: "The thin pool \(place.location)",
+            remedy: "Use a folder on XFS on those disks, or make the thin pool on disks with sectors of 512 bytes.")
     }
 
     func takeOver(isKnown: Bool, as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {

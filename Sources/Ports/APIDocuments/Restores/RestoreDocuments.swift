@@ -13,7 +13,13 @@ package struct RestoreBackupRequest: APIObject {
             Field("name", .newMachineName, "The name of a copy. Default: the former name, with `-restored` if that is taken."),
             Field("inPlace", "Whether the machine of the backup gets its former disks and vm.cfg. It must be off, and keeps its identity."),
             Field("keepDisks", "With `inPlace`: whether the replaced disks stay in the pool. Otherwise the bin keeps them for a day."),
-            Field("allowHoles", "Whether pieces that cannot be read become zeros. Events of the kind `backup-salvaged` list them."),
+            Field(
+                "allowHoles",
+                """
+                Whether pieces that cannot be read become zeros. Events of the kind `backup-salvaged` list them. It also accepts a \
+                repository with another sector size.
+                """
+            ),
             Field("repository", .repositoryName, "The repository for the disks. Default: their former one; in place, their present one."),
             Field("group", .groupName, "The group of the new machine. Default: its former group, if that exists."),
             Field("confirm", count: 0...1_024, "The codes of the settings that an administrator confirms. An earlier answer has them."),

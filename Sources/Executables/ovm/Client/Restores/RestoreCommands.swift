@@ -82,7 +82,11 @@ struct BackupRestoreCommand: AsyncParsableCommand {
     var inPlace = false
     @Flag(help: "With --in-place: keep the replaced disks in the pool.")
     var keepDisks = false
-    @Flag(help: "Restore the rest of a damaged backup. Pieces that cannot be read become zeros, and an event lists them.")
+    @Flag(
+        help: """
+            Restore the rest of a damaged backup. Pieces that cannot be read become zeros, and an event lists them. It also accepts a \
+            repository with another sector size.
+            """)
     var allowHoles = false
     @OptionGroup var place: RestorePlaceArgument
     @Option(help: ArgumentHelp("The group of the new machine (default: its former group).", valueName: "group"), completion: .groupNames)
