@@ -134,7 +134,7 @@ struct SettingsTests {
                 "on_soft_reset = 'soft-reset'", 2, 17,
                 """
                 The pool does not support on_soft_reset = "soft-reset". \
-                If the guest requests a soft reset, the pool follows `on_reboot` instead.
+                The pool follows `on_reboot` after a kexec, and `on_crash` after a panic with kdump.
                 """
             ),
             ("name = '12'", 2, 8, "The name 12 is a number. xl will mistake it for a domain ID."),

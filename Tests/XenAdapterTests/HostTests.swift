@@ -48,6 +48,14 @@ struct HostTests {
         #expect(DomainState(XenDomainFlags(isDying: true, shutdownReason: 0)) == .dying)
     }
 
+    @Test("a soft reset is a crash, unless the guest has closed its devices as for a kexec")
+    func tellsPanicFromKexec() {
+        #expect(DomainState(XenDomainFlags(shutdownReason: 5)) == .ended(.crash))
+        for panic in [[4, 4], [4, 6], [1, 1], []] { #expect(SoftReset.end(ofGuestWith: panic) == .crash, "\(panic)") }
+        // The driver never connects an emulated CD drive.
+        for kexec in [[6, 6], [5, 6], [1, 6]] { #expect(SoftReset.end(ofGuestWith: kexec) == .reboot, "\(kexec)") }
+    }
+
     @Test("the domain memory is the requested value as long as it matches libxl's target")
     func readsMemory() {
         #expect(StoredAmounts.memory(asked: 512, target: 512 * 1_024, video: nil) == Mebibytes(512))

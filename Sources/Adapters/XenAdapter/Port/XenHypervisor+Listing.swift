@@ -50,6 +50,7 @@ extension XenHypervisor {
     /// runs again only when it is resumed. A guest that somebody else suspended shows as paused.
     private func state(of info: libxl_dominfo, _ store: XenStore) -> DomainState {
         let flags = XenDomainFlags(info)
+        if flags.shutdownReason == SoftReset.reason, !flags.isDying { return .ended(SoftReset.end(of: info.domid, in: store)) }
         let isSuspended = flags.shutdownReason == 2 && !flags.isDying
         let isOurDoing = isSuspended && (savedStatePath(of: info.domid, store) != nil || isSent(info.domid, store))
         return isOurDoing ? .suspended : DomainState(flags)
@@ -126,12 +127,11 @@ extension DomainState {
         switch flags.shutdownReason {
         case nil: self = flags.isPaused ? .paused : .running
         case 0: self = .ended(.powerOff)
-        // In a soft reset, the kernel starts another kernel by itself. Without a tool for that, treat it as a reboot.
-        case 1, 5: self = .ended(.reboot)
+        case 1: self = .ended(.reboot)
         // The guest is suspended for a save or a migration. It can be resumed.
         case 2: self = .paused
         case 4: self = .ended(.watchdog)
-        // The guest crashed, or the reason is unknown.
+        // The guest crashed, or the reason is unknown. Only `SoftReset` can tell a kexec from a panic.
         default: self = .ended(.crash)
         }
     }

@@ -58,11 +58,11 @@ extension DomainInterpreter {
                 warnings.add(
                     "The pool does not support \(event.key) = \(DisplayText.quoted(given.value)). \(deed).", at: given.position)
             }
-            if event == .softReset, action != actions.action(on: .reboot) {
+            if event == .softReset, action != actions.action(on: .reboot) || action != actions.action(on: .crash) {
                 warnings.add(
                     """
                     The pool does not support \(event.key) = \(DisplayText.quoted(given.value)). \
-                    If the guest requests a soft reset, the pool follows `on_reboot` instead.
+                    The pool follows `on_reboot` after a kexec, and `on_crash` after a panic with kdump.
                     """,
                     at: given.position)
             }
