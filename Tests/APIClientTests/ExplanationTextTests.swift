@@ -22,6 +22,14 @@ struct ExplanationTextTests {
         #expect(Self.check(chosen: "beta", blockedReason: "It is Unknown.") == "web01 cannot migrate now. It is Unknown.")
     }
 
+    @Test("a check repeats the warnings of the pool")
+    func longPause() {
+        var check = MigrationCheckDocument(vm: "web01", from: "alpha", chosen: "beta", isLive: true, blockedReason: nil, servers: [])
+        check.warnings = ["It can pause."]
+
+        #expect(ExplanationText.text(of: check).note == "web01 can migrate from alpha to beta while it runs. It can pause.")
+    }
+
     @Test("a check for an unsuitable server does not deny that other servers fit")
     func requestedServer() {
         var check = MigrationCheckDocument(

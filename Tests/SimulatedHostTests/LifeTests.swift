@@ -65,16 +65,18 @@ struct LifeTests {
         var scene = Scene()
         let full = scene.model.freeMemory
         #expect(full == Mebibytes(62 * 1_024))
+        // Xen takes 9 MiB for this guest.
+        let rest = full - Mebibytes(1_009)
 
         _ = scene.begin(.createPaused(try Scene.specification(1, memory: 1_000)))
-        #expect(scene.model.freeMemory == full - Mebibytes(1_000))
+        #expect(scene.model.freeMemory == rest)
         _ = scene.elapse(100)
         #expect(scene.perform(.unpause(domain: 1)) == .done)
         #expect(scene.model.control(.endGuest(domain: 1, .crash), now: scene.now) == nil)
         #expect(scene.state(of: 1) == .ended(.crash))
-        #expect(scene.model.freeMemory == full - Mebibytes(1_000))
+        #expect(scene.model.freeMemory == rest)
         _ = scene.begin(.destroy(domain: 1))
-        #expect(scene.model.freeMemory == full - Mebibytes(1_000))
+        #expect(scene.model.freeMemory == rest)
         _ = scene.elapse(40)
 
         #expect(scene.model.freeMemory == full)

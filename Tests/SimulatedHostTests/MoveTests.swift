@@ -153,7 +153,8 @@ private let cancelled = DomainOperationResult.failed(cause: "The migration was c
         let run = target.perform(.unpause(domain: 1))
         let usage = try required(target.model.usage(at: target.now).first)
 
-        #expect(during == .paused && free == Mebibytes(61 * 1_024) && early == .failed(cause: SimulatedRefusal.stillBuilding(1).message))
+        #expect(
+            during == .paused && free == Mebibytes(61 * 1_024 - 9) && early == .failed(cause: SimulatedRefusal.stillBuilding(1).message))
         #expect(told.kinds == ["created", "received"] && told.results == [.done])
         #expect(run == .done && target.model.domainReports.first?.ownership?.epoch == PlacementEpoch(2))
         // As with Xen, the 90 s on the other host do not count.

@@ -28,14 +28,24 @@ struct RefusalTests {
     func refusesMemory() throws {
         var scene = Scene()
 
-        let refused = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024 + 1)))
+        // Xen takes 253 MiB for such a guest.
+        let refused = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024 - 252)))
         let none = scene.perform(.createPaused(try Scene.specification(1, memory: 0)))
-        let exact = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024)))
+        let exact = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024 - 253)))
 
         #expect(refused == .failed(cause: "The virtual machine needs 62.001 GiB of memory, but only 62 GiB are free."))
         #expect(none == .failed(cause: "The memory size of the virtual machine is 0."))
         #expect(exact == .done)
         #expect(scene.model.freeMemory == .zero)
+    }
+
+    @Test("only a host that is set to ignore Xen's own memory takes a guest of its whole capacity", arguments: [false, true])
+    func chargesOverhead(charging: Bool) throws {
+        let text = #"{"memory":1024,"reserve":0\#(charging ? "" : #","chargesOverhead":false"#)}"#
+        var scene = Scene(capacity: try SimulatedHostSettings(bytes: Array(text.utf8), path: "simulated.json").capacity)
+
+        #expect((scene.perform(.createPaused(try Scene.specification(1, memory: 1_024))) == .done) == !charging)
+        #expect(scene.model.facts.chargesOverhead == charging)
     }
 
     @Test("a missing bridge, a missing disk and an unsupported domain type are rejected")

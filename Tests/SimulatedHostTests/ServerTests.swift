@@ -73,7 +73,7 @@ struct ServerTests {
     @Test("the reason of a rejected request becomes the cause of the failed operation")
     func refuses() async throws {
         try await withServedHost { (_, client) async throws in
-            let result = await client.perform(.createPaused(try Scene.specification(1, memory: 63_489)))
+            let result = await client.perform(.createPaused(try Scene.specification(1, memory: 63_236)))
 
             #expect(result == .failed(cause: "The virtual machine needs 62.001 GiB of memory, but only 62 GiB are free."))
         }

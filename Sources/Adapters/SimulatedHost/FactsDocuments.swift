@@ -34,6 +34,7 @@ struct FactsDocument: Codable, Sendable {
     var hypervisor: String?
     var processor: ProcessorFactsDocument?
     var devices: [SimulatedDeviceDocument]?
+    var chargesOverhead: Bool?
 }
 
 /// An error in a document. The reason continues a sentence that starts with the document's name.
@@ -52,6 +53,7 @@ extension FactsDocument {
                 StorageRootDocument(path: $0.path, shared: $0.isShared, mebibytes: $0.capacity.count, identity: $0.identity)
             }, domainTypes: facts.domainTypes.map(\.rawValue), hypervisor: facts.hypervisor,
             processor: facts.processor.map { ProcessorFactsDocument($0) })
+        chargesOverhead = facts.chargesOverhead
         if !facts.devices.isEmpty { devices = facts.devices.map { SimulatedDeviceDocument($0) } }
     }
 
@@ -69,6 +71,7 @@ extension FactsDocument {
             bridges: try checkedBridges(), storageRoots: try checkedStorageRoots(),
             domainTypes: try Self.checkedTypes(domainTypes, "domainTypes"), processor: try processor?.facts(of: processors))
         capacity.devices = try SimulatedDeviceDocument.devices(devices ?? [])
+        capacity.chargesOverhead = chargesOverhead ?? false
         return capacity
     }
 
@@ -146,6 +149,7 @@ extension FactsDocument {
             bridges: capacity.bridges, storageRoots: capacity.storageRoots, domainTypes: capacity.domainTypes, hypervisor: hypervisor,
             processor: processor == nil ? nil : capacity.processor)
         facts.devices = capacity.devices
+        facts.chargesOverhead = capacity.chargesOverhead
         return facts
     }
 }

@@ -16,6 +16,8 @@ package struct SimulatedCapacity: Hashable, Sendable {
     package var devices: [HostDevice] = []
     /// Whether the CPU use differs between guests and over time. Otherwise each guest uses an eighth of its CPUs.
     package var variesLoad = false
+    /// Whether each domain of a pool takes Xen's own memory for it, beside that of its guest.
+    package var chargesOverhead: Bool = true
 
     /// The default is a server with two 10 Gb/s network cards and 64 GiB of memory.
     package init(

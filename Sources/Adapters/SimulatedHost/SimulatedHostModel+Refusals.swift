@@ -125,7 +125,9 @@ extension SimulatedHostModel {
         let requirements = specification.requirements
         guard capacity.domainTypes.contains(requirements.domainType) else { throw .unsupportedType(requirements.domainType) }
         guard requirements.virtualCPUs > 0 else { throw .noProcessor }
-        try requireRoom(name: specification.name.text, uuid: specification.uuid, memory: requirements.memory)
+        guard requirements.memory > .zero else { throw .noMemory }
+        try requireRoom(
+            name: specification.name.text, uuid: specification.uuid, memory: requirements.memory + overhead(of: specification))
         for interface in requirements.interfaces where !capacity.bridges.contains(where: { $0.name == interface.bridge }) {
             throw .noSuchBridge(interface.bridge)
         }

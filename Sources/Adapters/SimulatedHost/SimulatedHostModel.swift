@@ -68,12 +68,19 @@ package struct SimulatedHostModel: Sendable {
             cards: capacity.cards, bridges: capacity.bridges, storageRoots: capacity.storageRoots, domainTypes: capacity.domainTypes,
             hypervisor: "simulated", processor: capacity.processor)
         facts.devices = capacity.devices
+        facts.chargesOverhead = capacity.chargesOverhead
         return facts
     }
 
     /// The memory available to a new domain. Ended and dying domains still occupy theirs.
     package var freeMemory: Mebibytes {
-        capacity.memory - capacity.reserve - Mebibytes(domains.values.reduce(0) { $0 + $1.memory.count })
+        capacity.memory - capacity.reserve
+            - Mebibytes(domains.values.reduce(0) { $0 + $1.memory.count + overhead(of: $1.specification).count })
+    }
+
+    /// Xen's own memory for a domain. That of an unmanaged domain is part of its memory.
+    func overhead(of specification: DomainSpecification?) -> Mebibytes {
+        capacity.chargesOverhead ? specification?.requirements.overhead ?? .zero : .zero
     }
 
     /// The next time at which `advance` has work, or nil if nothing is in progress.

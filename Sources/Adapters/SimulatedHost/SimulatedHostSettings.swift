@@ -79,6 +79,7 @@ private struct SettingsDocument: Codable {
 
     private enum CodingKeys: String, CodingKey {
         case memory, reserve, processors, cards, bridges, storageRoots, domainTypes, durations, sharedFolder, processor, variesLoad, devices
+        case chargesOverhead
     }
 
     init(_ settings: SimulatedHostSettings) {
@@ -105,6 +106,7 @@ private struct SettingsDocument: Codable {
             domainTypes: try container.decodeIfPresent([String].self, forKey: .domainTypes) ?? usual.domainTypes,
             processor: try container.decodeIfPresent(ProcessorFactsDocument.self, forKey: .processor))
         facts.devices = try container.decodeIfPresent([SimulatedDeviceDocument].self, forKey: .devices)
+        facts.chargesOverhead = try container.decodeIfPresent(Bool.self, forKey: .chargesOverhead) ?? usual.chargesOverhead
         durations = try container.decodeIfPresent(DurationsDocument.self, forKey: .durations)
         sharedFolder = try container.decodeIfPresent(String.self, forKey: .sharedFolder)
         variesLoad = try container.decodeIfPresent(Bool.self, forKey: .variesLoad)
@@ -120,6 +122,7 @@ private struct SettingsDocument: Codable {
         try container.encode(facts.storageRoots, forKey: .storageRoots)
         try container.encode(facts.domainTypes, forKey: .domainTypes)
         try container.encodeIfPresent(facts.devices, forKey: .devices)
+        try container.encodeIfPresent(facts.chargesOverhead, forKey: .chargesOverhead)
         try container.encodeIfPresent(durations, forKey: .durations)
         try container.encodeIfPresent(sharedFolder, forKey: .sharedFolder)
         try container.encodeIfPresent(variesLoad, forKey: .variesLoad)

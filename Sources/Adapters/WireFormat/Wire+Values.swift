@@ -123,6 +123,7 @@ extension WireFacts {
         repositories = facts.repositories.map { WireRepositorySighting($0) }
         networkFaults = facts.networkFaults.map { fault in .with { ($0.network, $0.cause) = (fault.network.text, fault.cause) } }
         initiator = facts.connections.initiator
+        chargesOverhead = facts.chargesOverhead
         tunnelKey = Data(facts.tunnelKey)
         devices = facts.devices.map { WireHostDevice($0) }
         connections = facts.connections.reports.map { WireConnectionReport($0) }
@@ -162,6 +163,7 @@ extension WireFacts {
         if hasSlowWriteMilliseconds {
             facts.slowWriteTime = .milliseconds(try WireField.amount(slowWriteMilliseconds, "facts.slow_write_milliseconds"))
         }
+        facts.chargesOverhead = chargesOverhead
         facts.connections = ConnectionFacts(initiator: initiator, reports: connections.map(\.model))
         facts.devices = try devices.converted { (wire) throws(WireError) in try wire.model() }
         guard tunnelKey.isEmpty || tunnelKey.count == NetworkLimits.tunnelKeyBytes else { throw .outOfRange("facts.tunnel_key") }

@@ -80,6 +80,7 @@ extension Agent {
         guard var facts = session.facts, let domains = reconciler.list.domains, hasCaughtUp(&effects) else { return nil }
         if !state.recordsEncryption { facts.connections = facts.connections.inFormat1 }
         if !state.encryptsTunnels { facts.tunnelKey = [] }
+        facts = state.accountingForOverhead(in: facts, of: identity.server)
         if let blockedReason = blockedReason(to: server, domains) { return report(blockedReason, server, &effects) }
         return .hello(
             ServerHello(

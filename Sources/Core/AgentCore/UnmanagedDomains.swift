@@ -57,7 +57,11 @@ extension Agent {
             guard let ownership = domain.ownership, ownership.pool == identity.pool else { return false }
             return !isManaged(ownership)
         }
-        if !leftovers.isEmpty { facts = facts.reserving(leftovers.reduce(.zero) { $0 + $1.memory }) }
+        for domain in leftovers {
+            let overhead: Mebibytes = GuestOverhead.whole(maximumMemory: domain.memory, maximumVirtualCPUs: domain.virtualCPUs)
+            facts = facts.reserving(domain.memory + facts.charged(overhead))
+        }
+        facts = state.accountingForOverhead(in: facts, of: identity.server)
         facts.slowWriteTime = disk.slowWriteTime
         if !state.recordsEncryption { facts.connections = facts.connections.inFormat1 }
         if !state.encryptsTunnels { facts.tunnelKey = [] }

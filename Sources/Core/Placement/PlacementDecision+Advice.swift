@@ -82,7 +82,7 @@ extension PlacementRefusal {
     /// The missing MiB or virtual CPUs. Of servers with the same rank, the advice is about the one that lacks least.
     var shortage: Int {
         switch self {
-        case .notEnoughMemory(let needed, let free): needed.count - free.count
+        case .notEnoughMemory(let needed, let free, _): needed.count - free.count
         case .notEnoughProcessors(let needed, let free): needed - free
         default: Int.max
         }

@@ -138,7 +138,8 @@ package enum PlacementRefusal: Hashable, Sendable {
     case cannotProtect
     /// The machine would break a hard rule.
     case brokenRule(RuleConflict)
-    case notEnoughMemory(needed: Mebibytes, free: Mebibytes)
+    /// `overhead` is the part of `needed` that is Xen's own memory for the machine.
+    case notEnoughMemory(needed: Mebibytes, free: Mebibytes, overhead: Mebibytes = .zero)
     case notEnoughProcessors(needed: Int, free: Int)
     case notEnoughNetwork(bridge: String, needed: KilobitsPerSecond, free: KilobitsPerSecond)
     case notEnoughDisk(needed: Mebibytes, free: Mebibytes)
@@ -221,7 +222,9 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .device(let name, let refusal): .cannotGiveDevice(device: name, reason: refusal.reason)
         case .cannotProtect: .cannotProtect
         case .brokenRule(let conflict): conflict.refusal
-        case .notEnoughMemory(let needed, let free): .lacksMemory(free: free, needed: needed)
+        case .notEnoughMemory(let needed, let free, let overhead) where overhead > .zero:
+            .lacksMemoryWithOverhead(free: free, memory: (needed - overhead) as Mebibytes, overhead: overhead)
+        case .notEnoughMemory(let needed, let free, _): .lacksMemory(free: free, needed: needed)
         case .notEnoughProcessors(let needed, let free): .lacksProcessors(free: free, needed: needed)
         case .notEnoughNetwork(let bridge, let needed, let free): .lacksNetwork(free: free, bridge: bridge, needed: needed)
         case .notEnoughDisk(let needed, let free): .lacksLocalStorage(free: free, needed: needed)

@@ -121,8 +121,11 @@ package enum PlacementPlanner {
         let needs = question.requirements
         let reserved = candidate.reservations
         for name in needs.devices where reserved.devices.contains(name) { return .refused(.device(name, .taken)) }
-        let freeMemory = facts.capacity - reserved.memory
-        guard needs.memory <= freeMemory else { return .refused(.notEnoughMemory(needed: needs.memory, free: freeMemory)) }
+        let freeMemory = facts.capacity - reserved.memory(on: facts)
+        let memory: Mebibytes = facts.memory(for: needs)
+        guard memory <= freeMemory else {
+            return .refused(.notEnoughMemory(needed: memory, free: freeMemory, overhead: memory - needs.memory))
+        }
 
         let processorCapacity = facts.processors * question.overcommitRatio
         let freeProcessors = max(0, processorCapacity - reserved.virtualCPUs)
@@ -150,7 +153,7 @@ package enum PlacementPlanner {
 
         return .score(
             PlacementScore(
-                memory: share(of: (freeMemory - needs.memory).count, in: facts.capacity.count),
+                memory: share(of: (freeMemory - memory).count, in: facts.capacity.count),
                 processors: share(of: freeProcessors - needs.virtualCPUs, in: processorCapacity), network: networkShare,
                 disk: diskShare, machines: reserved.machines))
     }

@@ -41,7 +41,10 @@ package enum ServerAvailability: Hashable, Sendable {
 
 /// The resources that all virtual machines placed on a server use together.
 package struct ServerReservations: Hashable, Sendable {
+    /// The memory of the guests.
     package var memory = Mebibytes.zero
+    /// Xen's own memory for them.
+    package var overhead: Mebibytes = .zero
     package var virtualCPUs = 0
     /// By bridge, in kilobits per second.
     package var rates: [String: Int] = [:]
@@ -52,9 +55,13 @@ package struct ServerReservations: Hashable, Sendable {
 
     package init() {}
 
+    /// The part of a server's capacity that these reservations take.
+    package func memory(on facts: ServerFacts) -> Mebibytes { memory + facts.charged(overhead) }
+
     /// Adds the resources of a machine.
     package mutating func add(_ requirements: MachineRequirements) {
         memory = memory + requirements.memory
+        overhead = overhead + requirements.overhead
         virtualCPUs += requirements.virtualCPUs
         // A rate of zero creates no entry. So equal reservations are equal values, whatever was added and removed before.
         for interface in requirements.interfaces where interface.rate > .zero {
@@ -68,6 +75,7 @@ package struct ServerReservations: Hashable, Sendable {
     /// Subtracts the resources of a machine.
     package mutating func remove(_ requirements: MachineRequirements) {
         memory = memory - requirements.memory
+        overhead = overhead - requirements.overhead
         virtualCPUs = max(0, virtualCPUs - requirements.virtualCPUs)
         for interface in requirements.interfaces {
             let left = (rates[interface.bridge] ?? 0) - interface.rate.count

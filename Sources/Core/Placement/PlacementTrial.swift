@@ -9,6 +9,7 @@ package struct PlacementTrial: Sendable {
     package struct Demand: Sendable {
         package let memory: Int
         package let virtualCPUs: Int
+        fileprivate let overhead: Int
         fileprivate let rates: [Rate]
         fileprivate let rules: [Int]
         fileprivate let devices: [String]
@@ -32,6 +33,7 @@ package struct PlacementTrial: Sendable {
         let isOpen: Bool
         let memory: Int
         let processors: Int
+        let chargesOverhead: Bool
         var usedMemory = 0
         var usedProcessors = 0
         var machines = 0
@@ -76,7 +78,8 @@ package struct PlacementTrial: Sendable {
         hosts = candidates.map { candidate in
             Host(
                 isOpen: candidate.availability == .active && candidate.roles.contains(.virtualMachine) && candidate.facts != nil,
-                memory: candidate.facts?.capacity.count ?? 0, processors: (candidate.facts?.processors ?? 0) * overcommitRatio)
+                memory: candidate.facts?.capacity.count ?? 0, processors: (candidate.facts?.processors ?? 0) * overcommitRatio,
+                chargesOverhead: candidate.facts?.chargesOverhead ?? false)
         }
         deviceUsers = Array(repeating: [:], count: candidates.count)
         ruleNames = rules.map(\.name)
@@ -104,7 +107,9 @@ package struct PlacementTrial: Sendable {
                 rates.append(Rate(bridge: interface.bridge, needed: interface.rate.count, links: links))
             }
         }
-        return Demand(memory: needs.memory.count, virtualCPUs: needs.virtualCPUs, rates: rates, rules: rules, devices: needs.devices)
+        return Demand(
+            memory: needs.memory.count, virtualCPUs: needs.virtualCPUs, overhead: needs.overhead.count, rates: rates, rules: rules,
+            devices: needs.devices)
     }
 
     // MARK: Changing
@@ -113,7 +118,8 @@ package struct PlacementTrial: Sendable {
     package mutating func remove(_ demand: Demand, from place: Int) { count(demand, on: place, -1) }
 
     private mutating func count(_ demand: Demand, on place: Int, _ sign: Int) {
-        hosts[place].usedMemory += sign * demand.memory
+        let taken: Int = memory(for: demand, on: place)
+        hosts[place].usedMemory += sign * taken
         hosts[place].usedProcessors += sign * demand.virtualCPUs
         hosts[place].machines += sign
         for name in demand.devices { deviceUsers[place][name, default: 0] += sign }
@@ -176,6 +182,9 @@ package struct PlacementTrial: Sendable {
     /// The memory that the machines on a server reserve, in MiB.
     package func usedMemory(on place: Int) -> Int { hosts[place].usedMemory }
 
+    /// The memory that a machine takes on a server, in MiB.
+    package func memory(for demand: Demand, on place: Int) -> Int { demand.memory + (hosts[place].chargesOverhead ? demand.overhead : 0) }
+
     /// Whether a server takes machines.
     package func isOpen(_ place: Int) -> Bool { hosts[place].isOpen }
 
@@ -219,7 +228,10 @@ package struct PlacementTrial: Sendable {
                     rule: ruleNames[rule], kind: rules[rule].isAffinity ? .affinity : .antiAffinity, machine: nil,
                     count: conflicts(with: rule, on: place), server: nil))
         case .lacksDevice(let index): .device(demand.devices[index], .taken)
-        case .exceedsMemory: .notEnoughMemory(needed: Mebibytes(demand.memory), free: Mebibytes(max(0, host.memory - host.usedMemory)))
+        case .exceedsMemory:
+            .notEnoughMemory(
+                needed: Mebibytes(memory(for: demand, on: place)), free: Mebibytes(max(0, host.memory - host.usedMemory)),
+                overhead: Mebibytes(memory(for: demand, on: place) - demand.memory))
         case .exceedsProcessors: .notEnoughProcessors(needed: demand.virtualCPUs, free: max(0, host.processors - host.usedProcessors))
         case .exceedsRate(let rate, let needed, let free):
             .notEnoughNetwork(bridge: demand.rates[rate].bridge, needed: KilobitsPerSecond(needed), free: KilobitsPerSecond(free))
@@ -240,7 +252,7 @@ package struct PlacementTrial: Sendable {
         for rule in demand.rules where rules[rule].isHard && conflicts(with: rule, on: place) > 0 { return .breaks(rule: rule) }
         for index in demand.devices.indices where deviceUsers[place][demand.devices[index], default: 0] > 0 { return .lacksDevice(index) }
         let host = hosts[place]
-        let memory = max(0, host.memory - host.usedMemory) - demand.memory
+        let memory = max(0, host.memory - host.usedMemory) - self.memory(for: demand, on: place)
         guard memory >= 0 else { return .exceedsMemory }
         let processors = max(0, host.processors - host.usedProcessors) - demand.virtualCPUs
         guard processors >= 0 else { return .exceedsProcessors }

@@ -7,6 +7,8 @@ package enum PoolLimits {
     /// All vm.cfg texts together. SQLite stores at most 1,000,000,000 bytes in one row, and a snapshot is one row.
     package static let allConfigurationBytes = 256 * 1024 * 1024
     package static let virtualCPUs = 512
+    /// Those of an HVM or PVH domain (`HVM_MAX_VCPUS` in Xen's hvm_info_table.h).
+    package static let hardwareVirtualCPUs: Int = 128
     /// 64 TiB.
     package static let memoryMebibytes = 64 * 1024 * 1024
     /// The memory that a running machine keeps. xl starts a machine with as much if its vm.cfg does not say.

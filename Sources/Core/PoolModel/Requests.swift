@@ -125,6 +125,8 @@ extension PoolCommand {
         case .createMachine(let machine) where machine.authors != nil: 2
         case .serverFacts(_, _, let facts) where !facts.tunnelKey.isEmpty: 2
         case .hello(let hello) where !hello.facts.tunnelKey.isEmpty: 2
+        case .serverFacts(_, _, let facts) where facts.chargesOverhead: 2
+        case .hello(let hello) where hello.facts.chargesOverhead: 2
         case .serverFacts(_, _, let facts): facts.connections == facts.connections.inFormat1 ? 1 : 2
         case .hello(let hello): hello.facts.connections == hello.facts.connections.inFormat1 ? 1 : 2
         case .backup(.report(let report, _)): report == report.inFormat1 ? 1 : 2

@@ -110,6 +110,8 @@ package struct ServerFacts: Hashable, Sendable {
     package var connections = ConnectionFacts()
     /// Sorted by address.
     package var devices: [HostDevice] = []
+    /// Whether each machine takes its `GuestOverhead` from `capacity`. Otherwise `reservedMemory` has that of the guests that run.
+    package var chargesOverhead: Bool = false
     /// The public key with which the server carries private networks: `NetworkLimits.tunnelKeyBytes` bytes, or none.
     package var tunnelKey: [UInt8] = []
 

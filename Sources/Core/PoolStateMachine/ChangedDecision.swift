@@ -113,11 +113,18 @@ struct ChangedDecision: Sendable {
     /// Private networks run inside WireGuard, and the MTU of a new one leaves room for that. An agent of format 1 sends plain VXLAN.
     static let tunnelsAreEncrypted: ChangedDecision = ChangedDecision(format: 2)
 
+    /// Each machine takes Xen's own memory for it from its server. Format 1 sees that memory only after the guest has started.
+    static let placementCountsOverhead: ChangedDecision = ChangedDecision(format: 2)
+
+    /// An HVM or PVH machine gets no more virtual CPUs than Xen can give it. Format 1 accepts a machine that never starts.
+    static let typeLimitsProcessors: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
         .alertTellsFateOfMachines, .refusalNamesObstaclesFirst, .slotsLeaveLostStorage, .snapshotKeepsGuestWanted, .restartEndsCopies,
+        .placementCountsOverhead, .typeLimitsProcessors,
         .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors,
         .restartEjectsLostMedium, .shutdownEndsGuests, .preferredServersAreFollowed, .votesHaveEvents, .rebootEndsIdleGuests,
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,

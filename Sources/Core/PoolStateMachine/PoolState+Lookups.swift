@@ -24,7 +24,7 @@ extension PoolState {
     /// Starts and resizes never cause this. It happens only if a server loses memory while machines run there.
     package func overcommittedMemory(on id: ServerID) -> Mebibytes {
         guard let facts = servers[id]?.facts else { return .zero }
-        return reservations(on: id).memory - facts.capacity
+        return usedMemory(on: id) - facts.capacity
     }
 
     // MARK: Machines

@@ -67,6 +67,7 @@ extension PoolState {
         others?.failedChecks = facts.failedChecks
         others?.connections = facts.connections
         others?.devices = facts.devices
+        others?.chargesOverhead = facts.chargesOverhead
         // Networks have their own events.
         others?.tunnelKey = facts.tunnelKey
         others = others?.offering(facts.bridges, except: facts.networkFaults)
@@ -83,7 +84,7 @@ extension PoolState {
         let missing = overcommittedMemory(on: server.id)
         var parts = [Message.serverReportsFacts(server: server.name, processors: facts.processors, memory: facts.capacity) as Message]
         if missing > .zero {
-            parts.append(.memoryOvercommitted(memory: reserved.memory, missing: missing))
+            parts.append(.memoryOvercommitted(memory: reserved.memory(on: facts), missing: missing))
         } else if former > .zero {
             parts.append(.memorySufficient)
         }

@@ -7,6 +7,7 @@ extension PoolSimulation {
     func newHost(of id: ServerID) -> SimulatedHostModel {
         var capacity = SimulatedCapacity(memory: Mebibytes(8_192), reserve: Mebibytes(512), processors: 8)
         if settings.workload.variesProcessors { capacity.processor = MixedProcessors.processor(of: id, like: capacity.processor) }
+        capacity.chargesOverhead = settings.workload.chargesOverhead
         if settings.workload.passthroughMillionths > 0 { capacity.devices = RandomPassthrough.cards }
         var durations = SimulatedDurations(
             create: SimulatedSpan(.milliseconds(5), .milliseconds(400)), unpause: SimulatedSpan(.microseconds(500), .milliseconds(20)),

@@ -176,6 +176,8 @@ package struct SimulationWorkload: Hashable, Sendable {
     package var variesStorage = false
     /// Whether the servers have different CPU features.
     package var variesProcessors = false
+    /// Whether each domain takes Xen's own memory too. A server is then full before the sizes of its guests add up to its capacity.
+    package var chargesOverhead: Bool = false
 
     package init() {}
 }

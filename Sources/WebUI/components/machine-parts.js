@@ -117,6 +117,7 @@ export function MigrateDialog({ machine, onClose }) {
         ${value && html`
           ${!value.blockedReason && html`
             <p class="note">${value.isLive ? "It keeps running while it moves." : "The guest is suspended while it moves."}</p>
+            ${(value.warnings ?? []).map((warning) => html`<p class="note">${warning}</p>`)}
           `}
           ${(value.repository || repository || !value.chosen) && repositories.length > 1 && html`
             <${Field}

@@ -210,6 +210,12 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._devices = newValue}
   }
 
+  /// Whether the reserve leaves out Xen's own memory for the pool's guests.
+  var chargesOverhead: Bool {
+    get {_storage._chargesOverhead}
+    set {_uniqueStorage()._chargesOverhead = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -13379,7 +13385,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0\u{3}tunnel_key\0\u{2}\u{12}devices\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0\u{3}tunnel_key\0\u{2}\u{12}devices\0\u{4}\u{14}charges_overhead\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -13401,6 +13407,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _connections: [WireConnectionReport] = []
     var _tunnelKey: Data = Data()
     var _devices: [WireHostDevice] = []
+    var _chargesOverhead: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -13430,6 +13437,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _connections = source._connections
       _tunnelKey = source._tunnelKey
       _devices = source._devices
+      _chargesOverhead = source._chargesOverhead
     }
   }
 
@@ -13467,6 +13475,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 621: try { try decoder.decodeRepeatedMessageField(value: &_storage._connections) }()
         case 622: try { try decoder.decodeSingularBytesField(value: &_storage._tunnelKey) }()
         case 640: try { try decoder.decodeRepeatedMessageField(value: &_storage._devices) }()
+        case 660: try { try decoder.decodeSingularBoolField(value: &_storage._chargesOverhead) }()
         default: break
         }
       }
@@ -13536,6 +13545,9 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._devices.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._devices, fieldNumber: 640)
       }
+      if _storage._chargesOverhead != false {
+        try visitor.visitSingularBoolField(value: _storage._chargesOverhead, fieldNumber: 660)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -13564,6 +13576,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._connections != rhs_storage._connections {return false}
         if _storage._tunnelKey != rhs_storage._tunnelKey {return false}
         if _storage._devices != rhs_storage._devices {return false}
+        if _storage._chargesOverhead != rhs_storage._chargesOverhead {return false}
         return true
       }
       if !storagesAreEqual {return false}

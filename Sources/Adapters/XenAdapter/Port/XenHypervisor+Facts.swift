@@ -14,11 +14,13 @@ extension XenHypervisor {
         }
         let version = try context.version()
         let info = try context.physicalInfo()
-        return ServerFacts(
+        var facts: ServerFacts = ServerFacts(
             totalMemory: XenMemoryShare.total(pages: info.total_pages), reservedMemory: try reservedMemory(context),
             processors: max(1, Int(clamping: info.nr_cpus)), cards: linux.cards, bridges: linux.bridges, storageRoots: roots,
             domainTypes: info.domainTypes, hypervisor: version.text,
             processor: XenProcessorReading(info).facts(LinuxProcessor(), info.domainTypes))
+        facts.chargesOverhead = true
+        return facts
     }
 
     func readDevices(_ context: XenContext) throws(XenFailure) -> [HostDevice] {
@@ -51,9 +53,19 @@ extension XenHypervisor {
         var share = XenMemoryShare(totalPages: info.total_pages, freePages: info.free_pages, scrubPages: info.scrub_pages)
         try forEachDomain(context) { domain in
             let isOurs = domain.domid != 0 && ownership(of: domain.domid, Self.uuid(of: domain), store) != nil
-            if isOurs { share.poolKibibytes += domain.current_memkb }
+            if isOurs { share.poolKibibytes += domain.current_memkb + UInt64(paging(of: domain, store).count) * 1_024 }
         }
         return share
+    }
+
+    /// The page tables that Xen holds for a domain. The pool charges them to the machine, so they are not part of the reserve.
+    private func paging(of info: libxl_dominfo, _ store: XenStore) -> Mebibytes {
+        // For a PV domain, libxl only checks that the memory is free.
+        guard info.domain_type != LIBXL_DOMAIN_TYPE_PV, !info.dying,
+            let kibibytes = store.number("/local/domain/\(info.domid)/memory/static-max")
+        else { return .zero }
+        return GuestOverhead.paging(
+            maximumMemory: Mebibytes(max(0, kibibytes) / 1_024), maximumVirtualCPUs: StoredAmounts.numbers(upTo: info.vcpu_max_id).count)
     }
 }
 
@@ -64,7 +76,7 @@ package struct XenMemoryShare: Hashable, Sendable {
     package var freePages: UInt64 = 0
     /// Freed pages that Xen still has to wipe.
     package var scrubPages: UInt64 = 0
-    /// The memory of the pool's own domains.
+    /// The memory of the pool's own domains, with their page tables.
     package var poolKibibytes: UInt64 = 0
 
     /// The reserved memory is rounded up to a multiple of this, in MiB. Xen's own data grows by a few MiB with every domain, and each

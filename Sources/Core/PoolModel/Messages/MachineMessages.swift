@@ -140,6 +140,7 @@ extension Message {
     package static let pausedDevicesUnchangeable = Message(code: "paused-devices-unchangeable")
     package static let preferredServerRemoved = Message(code: "preferred-server-removed")
     package static let preferredServersSet = Message(code: "preferred-servers-set")
+    package static let processorsAboveLimitOfType = Message(code: "processors-above-limit-of-type")
     package static let processorsOutOfRange = Message(code: "processors-out-of-range")
     package static let processorsSet = Message(code: "processors-set")
     package static let rateTooHigh = Message(code: "rate-too-high")

@@ -54,6 +54,7 @@ extension Message {
     package static let lacksDomainType = Message(code: "lacks-domain-type")
     package static let lacksLocalStorage = Message(code: "lacks-local-storage")
     package static let lacksMemory = Message(code: "lacks-memory")
+    package static let lacksMemoryWithOverhead = Message(code: "lacks-memory-with-overhead")
     package static let lacksMount = Message(code: "lacks-mount")
     package static let lacksNetwork = Message(code: "lacks-network")
     package static let lacksPartner = Message(code: "lacks-partner")

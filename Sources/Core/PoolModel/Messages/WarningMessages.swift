@@ -18,6 +18,7 @@ extension Message {
     package static let interfacesOlderThanRange = Message(code: "interfaces-older-than-range")
     package static let migrationBreaksRule = Message(code: "migration-breaks-rule")
     package static let migrationCarriesDisks = Message(code: "migration-carries-disks")
+    package static let migrationMayPauseLong = Message(code: "migration-may-pause-long")
     package static let migrationPausesGuest = Message(code: "migration-pauses-guest")
     package static let newMachineCannotStart = Message(code: "new-machine-cannot-start")
     package static let repositoryIsTemporary = Message(code: "repository-is-temporary")

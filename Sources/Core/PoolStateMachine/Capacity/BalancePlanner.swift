@@ -43,7 +43,7 @@ struct BalancePlanner {
         movable = forecast.guests.indices.filter { index in
             let machine = forecast.guests[index].stored.machine
             return machine.status == .running && !machine.isBusy && machine.leftovers.isEmpty && !machine.isLeftAlone(at: now)
-                && forecast.trial.isOpen(forecast.guests[index].place)
+                && MigrationPause(ofLarge: machine) == nil && forecast.trial.isOpen(forecast.guests[index].place)
         }
     }
 
@@ -61,7 +61,7 @@ struct BalancePlanner {
     /// - Parameters:
     ///   - guest: a machine that comes (`sign` 1) or goes (-1).
     private func load(of place: Int, with guest: Int? = nil, _ sign: Int = 0) -> BalancePlan.Load {
-        let (used, memory) = guest.map { (use[$0], forecast.guests[$0].demand.memory) } ?? (0, 0)
+        let (used, memory) = guest.map { (use[$0], forecast.trial.memory(for: forecast.guests[$0].demand, on: place)) } ?? (0, 0)
         return BalancePlan.Load(
             processors: (serverUse[place] + sign * used) / max(1, forecast.trial.candidates[place].facts?.processors ?? 0),
             memory: (forecast.trial.usedMemory(on: place) + sign * memory) * 1_000

@@ -32,6 +32,7 @@ struct MachineReview {
         if let former { try AuthorReview(state)?.check(machine, replacing: former, createsDisks: !plan.isEmpty) }
         _ = try ListChange().applied(toRules: machine.firewall)
         try Self.check(machine.requirements)
+        try checkProcessors(of: machine.requirements, replacing: former?.requirements, creating: plan)
         try checkAutostart(machine.autostart, insteadOf: former?.autostart ?? AutostartSettings())
         let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
         try HostAccessReview(state).requireAccess(to: hostSettings, disks, creating: plan)
@@ -45,6 +46,26 @@ struct MachineReview {
         var approval = addingAddresses(to: machine.requirements, keeping: known)
         approval.requirements.interfaces = try InterfaceReview(of: machine, state).complete(approval.requirements.interfaces)
         return approval
+    }
+
+    /// A stored machine keeps its number, also through a backup or an adoption. So it can still be changed and restored.
+    private func checkProcessors(
+        of new: MachineRequirements, replacing former: MachineRequirements?, creating plan: [PlannedVolume]
+    ) throws(Refused) {
+        let count: Int = max(new.virtualCPUs, new.maximumVirtualCPUs)
+        guard new.domainType != .pv, count > PoolLimits.hardwareVirtualCPUs, state.context.decides(by: .typeLimitsProcessors) else {
+            return
+        }
+        if let former, former.domainType != .pv, count <= max(former.virtualCPUs, former.maximumVirtualCPUs) { return }
+        for planned in plan where former == nil {
+            switch planned.origin {
+            case .backup, .adopted: return
+            default: break
+            }
+        }
+        throw Refused(
+            .invalidValue,
+            .processorsAboveLimitOfType(type: new.domainType, limit: PoolLimits.hardwareVirtualCPUs, virtualCPUs: count))
     }
 
     /// A guest takes two devices for two disks, and damages the data if it writes to one of them. `ClaimReview` finds new links.

@@ -325,8 +325,9 @@ package struct MachineTable: Sendable {
         if let group = fields.group { byGroup[group, default: []].insert(machine.id) }
         for leftover in fields.leftovers {
             byLeftover[leftover.server, default: []].insert(machine.id)
-            let memory = reservations(on: leftover.server).memory
-            reserved[leftover.server, default: .init()].memory = memory + leftover.memory
+            let before: ServerReservations = reservations(on: leftover.server)
+            reserved[leftover.server, default: .init()].memory = before.memory + leftover.memory
+            reserved[leftover.server, default: .init()].overhead = before.overhead + fields.reserved.overhead
         }
         if fields.hasSavedState { withSavedStates.insert(machine.id) }
         if let order = fields.awaitedOrder {
@@ -350,8 +351,9 @@ package struct MachineTable: Sendable {
         if let group = fields.group { byGroup.remove(machine.id, at: group) }
         for leftover in fields.leftovers {
             byLeftover.remove(machine.id, at: leftover.server)
-            let memory = reservations(on: leftover.server).memory
-            reserved[leftover.server, default: .init()].memory = memory - leftover.memory
+            let before: ServerReservations = reservations(on: leftover.server)
+            reserved[leftover.server, default: .init()].memory = before.memory - leftover.memory
+            reserved[leftover.server, default: .init()].overhead = before.overhead - fields.reserved.overhead
         }
         withSavedStates.remove(machine.id)
         if let order = fields.awaitedOrder {

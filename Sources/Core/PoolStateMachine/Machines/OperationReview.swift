@@ -212,13 +212,13 @@ struct OperationReview {
         reserved.add(new)
         let processors = facts.processors * state.settings.overcommitRatio
         // A smaller size is always allowed, even if the server has shrunk and its machines still need too much.
-        let isMemoryMissing = new.memory > machine.reserved.memory && reserved.memory > facts.capacity
+        let isMemoryMissing = new.memory > machine.reserved.memory && reserved.memory(on: facts) > facts.capacity
         let isProcessorMissing = new.virtualCPUs > machine.reserved.virtualCPUs && reserved.virtualCPUs > processors
         guard isMemoryMissing || isProcessorMissing else { return }
         throw Refused(
             .noServerFits,
             isMemoryMissing
-                ? .noMemoryForResize(server: server.name, needed: reserved.memory, limit: facts.capacity)
+                ? .noMemoryForResize(server: server.name, needed: reserved.memory(on: facts), limit: facts.capacity)
                 : .noProcessorsForResize(server: server.name, needed: reserved.virtualCPUs, limit: processors))
     }
 

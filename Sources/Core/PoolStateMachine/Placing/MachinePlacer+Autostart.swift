@@ -77,23 +77,27 @@ extension MachinePlacer {
             server.facts.map {
                 (
                     memory: $0.capacity, virtualCPUs: $0.processors * state.settings.overcommitRatio,
-                    used: state.reservations(on: server.id),
+                    used: state.reservations(on: server.id), facts: $0,
                     isAllowed: preferred.isEmpty || preferred.contains(server.id)
                 )
             }
         }
         guard let memory = sizes.map(\.memory).max(), let virtualCPUs = sizes.map(\.virtualCPUs).max() else { return nil }
         let rooms = sizes.filter(\.isAllowed)
-            .map { (memory: $0.memory.count - $0.used.memory.count, virtualCPUs: $0.virtualCPUs - $0.used.virtualCPUs) }
+            .map { size -> (memory: Int, virtualCPUs: Int) in
+                let free: Mebibytes = size.memory - size.used.memory(on: size.facts)
+                return (size.facts.largestMemory(of: needs, in: free).count, size.virtualCPUs - size.used.virtualCPUs)
+            }
             .filter { $0.memory > 0 && $0.virtualCPUs > 0 }
-        guard needs.memory > memory else {
+        guard sizes.allSatisfy({ $0.facts.memory(for: needs) > $0.memory }) else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
             let free = rooms.filter { $0.memory >= needs.memory.count }.map(\.virtualCPUs).max() ?? virtualCPUs
             let cause = Message.tooManyProcessorsForServers(virtualCPUs: needs.virtualCPUs, free: free)
             return SizeExcess(cause: cause, memory: nil, virtualCPUs: free)
         }
         // Both values come from one server, so that the smaller machine fits there.
-        let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
+        let largest: Mebibytes = sizes.map { $0.facts.largestMemory(of: needs, in: $0.memory) }.max() ?? memory
+        let room = rooms.max { $0 < $1 } ?? (largest.count, virtualCPUs)
         let cause: Message =
             room.memory < memory.count
             ? .tooMuchMemoryForCapacity(memory: needs.memory, free: Mebibytes(room.memory))

@@ -24,15 +24,16 @@ extension PoolState {
             let order = machine.placement?.order
             guard machine.shouldRunAgain && order == nil || order?.thenAwaited != nil else { continue }
             machine.awaitedStart = restart(of: machine, from: lost)
-            let memory = machine.requirements.memory.count
+            let needs: MachineRequirements = machine.requirements
             let target = placer.decidePlacement(for: machine, without: [server.id]).verdicts.first { verdict in
-                guard case .score = verdict.finding, let other = servers[verdict.server], let capacity = other.facts?.capacity,
+                guard case .score = verdict.finding, let other = servers[verdict.server], let facts = other.facts,
                     !lost.contains(where: { other.facts?.failedChecks.repositories.contains($0.identity) == true })
                 else { return false }
-                return reservations(on: other.id).memory.count + planned[other.id, default: 0] + memory <= capacity.count
+                return usedMemory(on: other.id).count + planned[other.id, default: 0] + facts.memory(for: needs).count
+                    <= facts.capacity.count
             }
             guard let target else { continue }
-            planned[target.server, default: 0] += memory
+            planned[target.server, default: 0] += servers[target.server]?.facts?.memory(for: needs).count ?? 0
             rescued.append(machine.id)
         }
         return rescued

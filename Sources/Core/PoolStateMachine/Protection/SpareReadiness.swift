@@ -5,6 +5,7 @@ import PoolModel
 /// The passing reasons why a server with the right equipment could not take a machine: its state, hard rules, and free resources.
 struct SpareReadiness {
     private let memory: Mebibytes
+    private let overhead: Mebibytes
     private let virtualCPUs: Int
     /// The target of a migration has reserved the machine's resources already.
     private let target: ServerID?
@@ -12,6 +13,7 @@ struct SpareReadiness {
 
     init(for machine: VirtualMachine, _ state: PoolState) {
         memory = machine.requirements.memory
+        overhead = machine.requirements.overhead
         virtualCPUs = machine.requirements.virtualCPUs
         target = machine.migration?.target
         let all: [PlacementRule] = state.placementRules(of: machine)
@@ -44,8 +46,9 @@ struct SpareReadiness {
         }
         guard server.id != target else { return nil }
         let reserved: ServerReservations = state.reservations(on: server.id)
-        let freeMemory: Mebibytes = facts.capacity - reserved.memory
-        guard memory <= freeMemory else { return .notEnoughMemory(needed: memory, free: freeMemory) }
+        let freeMemory: Mebibytes = facts.capacity - reserved.memory(on: facts)
+        let charged: Mebibytes = facts.charged(overhead)
+        guard memory + charged <= freeMemory else { return .notEnoughMemory(needed: memory + charged, free: freeMemory, overhead: charged) }
         let freeProcessors: Int = max(0, facts.processors * state.settings.overcommitRatio - reserved.virtualCPUs)
         return virtualCPUs <= freeProcessors ? nil : .notEnoughProcessors(needed: virtualCPUs, free: freeProcessors)
     }

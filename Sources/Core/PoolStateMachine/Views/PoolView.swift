@@ -67,9 +67,12 @@ package struct PoolView: Sendable {
         return shown
     }
 
-    /// The resources reserved on a server. The number of machines counts only those that the reader sees.
+    /// The resources reserved on a server. `memory` includes Xen's own memory for the machines. The number of machines counts only those
+    /// that the reader sees.
     package func reservations(on server: ServerID) -> ServerReservations {
         var reserved = state.reservations(on: server)
+        reserved.memory = state.usedMemory(on: server)
+        reserved.overhead = .zero
         if !isComplete { reserved.machines = machines(on: server).count }
         return reserved
     }

@@ -1,3 +1,5 @@
+import PoolModel
+
 /// The limits of one configuration. They keep the time and memory for a hostile or broken file small.
 package enum ConfigurationLimits {
     /// Bytes of UTF-8 in one text.
@@ -21,7 +23,7 @@ package enum ConfigurationLimits {
     /// Virtual CPUs. The maximum is Xen's limit for paravirtualised domains, which is its highest one.
     package static let virtualCPUs = 1...8_192
     /// Virtual CPUs of a domain with hardware virtualisation. Xen does not build a domain with more.
-    package static let hardwareVirtualCPUs = 128
+    package static let hardwareVirtualCPUs: Int = PoolLimits.hardwareVirtualCPUs
     /// Unicode scalars of the operator's text that one message quotes.
     static let quotedScalars = 60
 }

@@ -47,6 +47,7 @@ package struct MigrationCheckDocument: APIObject {
     package var from: String
     package var chosen: String?
     package var isLive: Bool
+    package var warnings: [String]?
     package var disks: [String]?
     package var repository: String?
     package var blockedReason: String?
@@ -65,6 +66,7 @@ package struct MigrationCheckDocument: APIObject {
                 Whether the guest would continue to run during the migration. Otherwise the guest is suspended for the whole migration, \
                 because its server cannot track memory changes for this domain type.
                 """),
+            Field("warnings", "The risk of a long pause at the end, for a guest with much memory. Absent if there is none."),
             Field("disks", "The disks that would be copied to the chosen server; absent if there are none."),
             Field("repository", "The repository that would get these disks. If they return to several, that of the first disk."),
             Field("blockedReason", "A sentence that says why the machine cannot migrate now, whatever the servers are; absent if it can."),

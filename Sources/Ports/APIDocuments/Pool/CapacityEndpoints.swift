@@ -16,7 +16,8 @@ package enum CapacityAPI {
             """
             For accounts that see the whole pool. The load of a server is the higher of two shares: the CPU time that its virtual \
             machines used in the last 10 minutes, and the memory that they reserve. The plan has at most five migrations. It leaves out \
-            locked machines, and those that migrated in the last hour. It breaks no further rule, and keeps the room for one failure.
+            locked machines, those above 32 GiB, and those that migrated in the last hour. It breaks no further rule, and keeps the room \
+            for one failure.
             """,
             problems: [.forbidden])
     }

@@ -247,6 +247,10 @@ enum MachineWords {
         server ls`].{@server-ls}
         """,
         .preferredServersSet: "Its preferred {servers>1?servers are|server is} now {rest?{servers} and {rest} more|{servers:and}}.",
+        .processorsAboveLimitOfType: """
+        Xen gives a virtual machine of type {type} at most {limit} virtual CPUs, but the request has {virtualCPUs}. => Choose at most \
+        {limit}, also for the maximum (`maxvcpus`).
+        """,
         .processorsOutOfRange:
             "A virtual machine can have 1 to {limit} virtual CPUs, but the request has {virtualCPUs}. => Choose a number in this range.",
         .processorsSet: "Its number of virtual CPUs was set to {virtualCPUs} (before: {former}).",

@@ -107,6 +107,7 @@ enum PlacementWords {
         .lacksDomainType: "cannot run {type} domains",
         .lacksLocalStorage: "has {free} of local storage free, but the machine needs {needed}",
         .lacksMemory: "has {free} of memory free, but the machine needs {needed}",
+        .lacksMemoryWithOverhead: "has {free} of memory free, but the machine needs {memory}, and Xen needs {overhead} more for it",
         .lacksMount: "has not mounted the shared storage {path}",
         .lacksNetwork: "has {free} free on bridge {bridge}, but the machine needs {needed}",
         .lacksPartner: """

@@ -63,6 +63,10 @@ enum WarningWords {
         """,
         .migrationBreaksRule: "The migration of {vm} to {server} breaks {breach}.",
         .migrationCarriesDisks: "These disks of {vm} go along to repository {repository}: {disks}.",
+        .migrationMayPauseLong: """
+        Virtual machine {vm} has {memory} of memory, and Xen sets no limit for the pause at the end of a migration. A guest that keeps \
+        rewriting all of its memory pauses for about {seconds} s at {rate} per second. => Migrate it when its load is low.
+        """,
         .migrationPausesGuest: """
         Virtual machine {vm} is paused for the whole migration. Server {server} does not support live migration of this guest type.
         """,

@@ -55,6 +55,10 @@ struct MigrationHandlers: Handlers {
                 let (cause, remedy) = obstacle.shown
                 (check.blockedReason, check.remedy) = (cause, remedy)
             }
+            if outlook.isLive, let warning = MachineWarnings(machine: machine, state: state).ofLongPause(bandwidth: nil) {
+                let shown = warning.shown
+                check.warnings = shown.sentence.map { [$0.followed(by: shown.remedy)] }
+            }
             check.repository = outlook.disks?.repository.name.text
             check.disks = outlook.disks.map { $0.volumes.compactMap { state.volume($0.id)?.name.text } }
             if check.blockedReason == nil { check.remedy = state.remedy(of: outlook.decision, for: machine, target: target)?.advice }

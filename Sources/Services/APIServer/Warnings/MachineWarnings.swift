@@ -155,6 +155,12 @@ struct MachineWarnings {
         }
     }
 
+    /// - Parameter bandwidth: the limit of a live migration, in MiB per second.
+    func ofLongPause(bandwidth: Int?) -> Message? {
+        guard let pause = MigrationPause(ofLarge: machine, bandwidth: bandwidth) else { return nil }
+        return .migrationMayPauseLong(vm: machine.name, memory: machine.reserved.memory, seconds: pause.seconds, rate: pause.rate)
+    }
+
     private func ofMigration(_ wish: MigrationRequest) -> [Message] {
         let target = wish.target.flatMap { state.member($0)?.id }
         let repository: RepositoryID? = if case .named(let name)? = wish.repository { state.repository(named: name)?.id } else { nil }
@@ -163,6 +169,7 @@ struct MachineWarnings {
         else { return [] }
         var found = chosen.brokenRules.map { Message.migrationBreaksRule(vm: machine.name, server: chosen.name, breach: $0.breach) }
         if !outlook.isLive { found.append(.migrationPausesGuest(vm: machine.name, server: state.name(of: source))) }
+        if outlook.isLive, let warning = ofLongPause(bandwidth: wish.bandwidth) { found.append(warning) }
         if let carried = outlook.disks {
             for name in Set(carried.repositories.map(\.name)).sorted() {
                 let positions = carried.volumes.indices.filter { carried.repositories[$0].name == name }
