@@ -232,6 +232,20 @@ struct AuthorTests {
         #expect(pool.scene.apply(.deleteTag(pool.probe, key: key), by: pool.leo) == .done(.none))
     }
 
+    @Test("a user deletes no machine that a manager has put into a plan by a tag", arguments: [1, 2])
+    func guardsDeletionInPlan(format: Int) throws {
+        var pool = try TwoGroups(format: format)
+        try addPlan(to: &pool.scene, tags: ["backup"])
+        try pool.scene.tag(pool.till, "backup")
+        pool.scene.apply(.putTag(pool.probe, key: try PoolScene.tag("backup"), value: ""), by: pool.leo)
+
+        pool.scene.apply(.deleteMachine(pool.till), by: pool.sara)
+        pool.scene.apply(.deleteMachine(pool.probe), by: pool.leo)
+
+        #expect((pool.scene.state.machines[pool.till] != nil) == (format == 2))
+        #expect(pool.scene.state.machines[pool.probe] == nil)
+    }
+
     @Test("a user does not move a machine out of the group by which a plan selects it")
     func guardsGroupOfPlan() throws {
         var pool = try TwoGroups()

@@ -170,6 +170,19 @@ import Testing
         #expect(pool.scene.state.tasks[whole]?.cause.includes(.backupLacksBootFiles) == false)
     }
 
+    @Test("a backup names the file in a CD drive that it lacks")
+    func namesMedium() throws {
+        var pool = try Pool()
+        let text = "name = 'web'\ndisk = ['file:/OVS/a.img,xvda,w', 'file:/OVS/b.img,xvdb:cdrom,r', ',xvdc:cdrom,r']"
+        let outcome = pool.scene.apply(.createMachine(try PoolScene.definition("web", configuration: text)))
+        guard case .done(.machine(let id)) = outcome else { throw SceneError(outcome: outcome) }
+
+        let task = try pool.backUp(id)
+        pool.end(task)
+
+        #expect(pool.scene.state.tasks[task]?.cause.includes(.backupLacksMedia(files: ["/OVS/b.img"])) == true)
+    }
+
     @Test("a failed audit puts the machine's backups at the other targets in doubt, until a backup there has marked them")
     func doubtsOtherTargets() throws {
         var pool = try Pool()

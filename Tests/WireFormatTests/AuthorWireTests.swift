@@ -25,6 +25,12 @@ struct AuthorWireTests {
     @Test("commands keep them, and need format 2")
     func roundTripsCommands() throws {
         var commands = [PoolCommand.createRule(try rule()), .changeRule(RuleID(1), RuleChange(scope: .group))]
+        for author in [FormerAuthor.user, .manager, .nobody] {
+            var restored = try rule()
+            restored.scope = nil
+            restored.formerAuthor = author
+            commands.append(.createRule(restored))
+        }
         for authors in [Self.authors, SettingAuthors()] {
             var definition = try machine()
             definition.authors = authors
@@ -45,7 +51,7 @@ struct AuthorWireTests {
         stored.authors = Self.authors
         parts.machines = [stored]
         parts.nextMachine = 2
-        parts.rules = [Rule(id: RuleID(1), definition: try rule(), isUnconfirmed: true)]
+        parts.rules = [Rule(id: RuleID(1), definition: try rule(), isUnconfirmed: true, author: .user)]
         let state = try PoolState(restoring: parts)
         let coding = WireStateSnapshotCoding()
 

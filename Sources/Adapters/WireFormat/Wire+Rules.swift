@@ -11,15 +11,19 @@ extension WireCreateRule {
         machines = definition.machines.map(\.text)
         tags = definition.tags.map { WireTagSelector($0) }
         if let chosen = definition.scope { scope = chosen.rawValue }
+        if let former = definition.formerAuthor { formerAuthor = former.rawValue }
     }
 
     func model() throws(WireError) -> RuleDefinition {
         guard let name = RuleName(name) else { throw .outOfRange("rule.name") }
         guard let kind = RuleKind(rawValue: kind) else { throw .unknown("rule.kind") }
         guard let strength = RuleStrength(rawValue: strength) else { throw .unknown("rule.strength") }
-        return RuleDefinition(
+        var definition: RuleDefinition = RuleDefinition(
             name: name, kind: kind, strength: strength, machines: try WireField.machineNames(machines), tags: try WireField.tags(tags),
             scope: hasScope ? try WireField.ruleScope(scope) : nil)
+        definition.formerAuthor = FormerAuthor(rawValue: formerAuthor)
+        guard definition.formerAuthor != nil || !hasFormerAuthor else { throw .unknown("rule.former_author") }
+        return definition
     }
 }
 
@@ -53,13 +57,16 @@ extension WireRuleState {
         id = rule.id.number
         definition = WireCreateRule(rule.definition)
         isUnconfirmed = rule.isUnconfirmed
+        if let known = rule.author { author = known.rawValue }
         if rule.changedAt.number != rule.id.number { changedAt = rule.changedAt.number }
     }
 
     func model() throws(WireError) -> Rule {
-        Rule(
+        let known: Author? = Author(rawValue: author)
+        guard known != nil || !hasAuthor else { throw .unknown("rule.author") }
+        return Rule(
             id: RuleID(id), definition: try definition.model(), changedAt: changedAt == 0 ? nil : LogIndex(changedAt),
-            isUnconfirmed: isUnconfirmed)
+            isUnconfirmed: isUnconfirmed, author: known)
     }
 }
 

@@ -120,7 +120,7 @@ extension PoolCommand {
         case .secrets: 2
         case .backup(.backUp(_, _, _, readsAll: true)), .backup(.begin(.verify, _)): 2
         case .backup(.begin(.backUp(_, _, _, readsAll: true), _)): 2
-        case .createRule(let rule) where rule.scope != nil: 2
+        case .createRule(let rule) where rule.scope != nil || rule.formerAuthor != nil: 2
         case .rule(_, .change(let change)) where change.scope != nil: 2
         case .createMachine(let machine) where machine.authors != nil: 2
         case .serverFacts(_, _, let facts) where !facts.tunnelKey.isEmpty: 2

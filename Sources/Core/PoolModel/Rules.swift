@@ -44,6 +44,17 @@ package enum RuleScope: String, Hashable, Sendable, CaseIterable, MessageArgumen
     case pool
 }
 
+/// The author that a rule had in a lost pool. The raw values are stored.
+package enum FormerAuthor: String, Hashable, Sendable {
+    case user
+    case manager
+    case nobody
+
+    package init(_ author: Author?) { self = author.map { $0 == .user ? .user : .manager } ?? .nobody }
+
+    package var author: Author? { Author(rawValue: rawValue) }
+}
+
 /// Selects virtual machines by a tag: all that have the key, or only those that have the key with this value.
 package struct TagSelector: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let key: TagKey
@@ -93,6 +104,8 @@ package struct RuleDefinition: Hashable, Sendable {
     package let tags: [TagSelector]
     /// In a command, nil lets the pool choose. A stored rule lacks a scope only in data format 1, and then applies across groups.
     package var scope: RuleScope?
+    /// Only in a manager's command that restores a rule. Otherwise he would become the author of all rules.
+    package var formerAuthor: FormerAuthor?
 
     package init(
         name: RuleName, kind: RuleKind, strength: RuleStrength, machines: [VirtualMachineName] = [], tags: [TagSelector] = [],
@@ -155,9 +168,12 @@ package struct Rule: Hashable, Sendable {
     package let changedAt: LogIndex
     /// Whether the upgrade to data format 2 has weakened the rule, and nobody has chosen its strength or its scope since.
     package let isUnconfirmed: Bool
+    /// Nil for a rule from data format 1 that nobody has changed since.
+    package let author: Author?
 
     /// - Parameter changedAt: nil for a rule that never changed.
-    package init(id: RuleID, definition: RuleDefinition, changedAt: LogIndex? = nil, isUnconfirmed: Bool = false) {
+    package init(id: RuleID, definition: RuleDefinition, changedAt: LogIndex? = nil, isUnconfirmed: Bool = false, author: Author? = nil) {
+        self.author = author
         self.isUnconfirmed = isUnconfirmed
         self.id = id
         self.definition = definition

@@ -1,5 +1,5 @@
-/// The kind of person who has chosen a value. Administrators and root count as managers.
-package enum Author: Hashable, Sendable {
+/// The kind of person who has chosen a value. Administrators and root count as managers. The raw values are stored, and are words of the API.
+package enum Author: String, Hashable, Sendable, CaseIterable {
     case user
     case manager
 }
@@ -23,7 +23,7 @@ package struct SettingAuthors: Hashable, Sendable {
     private var cap: Author?
     private var protection: Author?
     package var pause: Author?
-    /// A manager's tags by which a backup plan selects the machine, and a user's tags that leave a disk out. Other tags have no author.
+    /// The tags by which a hard rule selects the machine, a manager's tags of a backup plan, and a user's tags that leave a disk out.
     package var tags: [TagKey: Author] = [:]
 
     package init() {}

@@ -12,8 +12,11 @@ struct ChangedDecision: Sendable {
     /// A machine that a user moves to another group must fit into the shares of that group.
     static let sharesFollowMachines: ChangedDecision = ChangedDecision(format: 2)
 
-    /// A machine records who has set its lock, its preferred servers and similar values. A user cannot undo those of a manager.
+    /// The pool records who has set a rule, or a machine's lock, preferred servers and similar values. A user cannot undo a manager's.
     static let settingsHaveAuthors: ChangedDecision = ChangedDecision(format: 2)
+
+    /// The task of a backup names the files in CD drives that the backup lacks. An agent of format 1 has no words for that message.
+    static let backupNamesMedia: ChangedDecision = ChangedDecision(format: 2)
 
     /// A volume records whether it was adopted or restored, and which disk it continues.
     static let volumeKnowsItsPast: ChangedDecision = ChangedDecision(format: 2)
@@ -125,7 +128,7 @@ struct ChangedDecision: Sendable {
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
         .alertTellsFateOfMachines, .refusalNamesObstaclesFirst, .slotsLeaveLostStorage, .snapshotKeepsGuestWanted, .restartEndsCopies,
         .placementCountsOverhead, .typeLimitsProcessors,
-        .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors,
+        .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors, .backupNamesMedia,
         .restartEjectsLostMedium, .shutdownEndsGuests, .preferredServersAreFollowed, .votesHaveEvents, .rebootEndsIdleGuests,
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,
         .userPathsAvoidStorage, .fileOfGroupIsPrivate, .connectionsReportEncryption,

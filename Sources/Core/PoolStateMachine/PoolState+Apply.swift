@@ -100,7 +100,7 @@ extension PoolState {
         case .rule(let rule, .change(let change)):
             try ruleTable.changeRule(
                 try ruleTable.number(of: rule), change, seenBy: visibility(of: context.principal), ScopeChoice(self), &machines, &context)
-        case .rule(let rule, .delete): try ruleTable.deleteRule(try ruleTable.number(of: rule), &machines, &context)
+        case .rule(let rule, .delete): try ruleTable.deleteRule(try ruleTable.number(of: rule), by: presentAuthor, &machines, &context)
 
         case .createAccount(let definition): try accountTable.createAccount(definition, &context)
         case .account(let account, let request): try carryOut(request, on: try accountTable.existing(account))

@@ -29,7 +29,7 @@ package enum ValueForm: Hashable, Sendable {
     // The words of enumerations.
     case serverStatus, role, domainType, repositoryKind, repositoryStatus, volumeKind, newVolumeKind, volumeStatus, adoptedKind
     case adoptionStatus, imageFormat, packageType, machineStatus, machineIntent, machineOperation, onPowerOff, endAction, placementRefusal
-    case crashAction, ruleScope
+    case crashAction, ruleScope, author
     case ruleKind, ruleStrength, tokenStatus, operatorRole, accountStatus, taskKind, taskStatus, eventKind, changedObject, objectChange
     case poolRefusal, problemType, eventTarget, principal, firmware, guestSystem, processorMode
 }

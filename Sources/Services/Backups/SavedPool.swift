@@ -126,6 +126,8 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var tags: [String]
         /// Release 0.1.0 has not saved it.
         package var scope: String?
+        /// Nil for a rule without an author.
+        package var author: String?
     }
 
     package struct Plan: Codable, Hashable, Sendable {
@@ -232,10 +234,11 @@ package struct SavedPool: Codable, Hashable, Sendable {
         }
         devices = named.isEmpty ? nil : named
         settings = SavedSettings(whole.settings, whole.alerts.settings, state)
-        rules = state.rulesInOrder.map(\.definition).map {
-            Rule(
-                name: $0.name.text, kind: $0.kind.rawValue, strength: $0.strength.rawValue, machines: $0.machines.map(\.text),
-                tags: $0.tags.map(\.description), scope: $0.scope?.rawValue)
+        rules = state.rulesInOrder.map { stored in
+            let rule: RuleDefinition = stored.definition
+            return Rule(
+                name: rule.name.text, kind: rule.kind.rawValue, strength: rule.strength.rawValue, machines: rule.machines.map(\.text),
+                tags: rule.tags.map(\.description), scope: rule.scope?.rawValue, author: stored.author?.rawValue)
         }
         plans = whole.backups.plans.values.map(\.definition).sorted { $0.name < $1.name }.map { plan in
             let (time, keep) = (plan.schedule, plan.retention)

@@ -22,6 +22,7 @@ extension RuleDocument {
             })
         scope = definition.scope?.rawValue
         isUnconfirmed = rule.isUnconfirmed ? true : nil
+        author = rule.author?.rawValue
     }
 }
 

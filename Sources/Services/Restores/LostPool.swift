@@ -396,10 +396,11 @@ package struct LostObjectReading {
             strength = .soft
             notes.append("The rule is soft now, because release 0.1.0 let a user add the machines of others to it. Check its members.")
         }
-        return .createRule(
-            RuleDefinition(
-                name: try valid(RuleName(rule.name), "name"), kind: try valid(RuleKind(rawValue: rule.kind), "kind"),
-                strength: strength, machines: machines, tags: try selectors(rule.tags), scope: state.knowsAuthors ? scope : nil))
+        var definition: RuleDefinition = RuleDefinition(
+            name: try valid(RuleName(rule.name), "name"), kind: try valid(RuleKind(rawValue: rule.kind), "kind"),
+            strength: strength, machines: machines, tags: try selectors(rule.tags), scope: state.knowsAuthors ? scope : nil)
+        if state.knowsAuthors { definition.formerAuthor = FormerAuthor(rule.author.flatMap { Author(rawValue: $0) }) }
+        return .createRule(definition)
     }
 
     /// Nil if this pool has none of its targets.

@@ -120,7 +120,8 @@ struct AuthorRouteTests {
         let plan = BackupPlanDefinition(
             name: name, tags: [selector], schedule: BackupSchedule(minuteOfDay: 120), targets: [name], retention: BackupRetention(daily: 7))
         await scene.gateway.apply(.backup(.putPlan(plan, isNew: true)), Scene.admin)
-        try await applyAsUser(.deleteMachine(try await machine().id, withDisks: true))
+        await scene.gateway.apply(.deleteMachine(try await machine().id, withDisks: true), Scene.admin)
+        for task in await scene.gateway.state.storageJobs.keys { try await pool.end(task.number, StorageFindings(size: Mebibytes(8))) }
         var restore = try MachineRestore(source, saved, repository: "main", await view(), .none)
         let command = try restore.newMachine(named: nil, group: nil, by: .server(ServerID(1)))
         let review = WriteWarnings(command, before: await view())
@@ -159,5 +160,6 @@ struct AuthorRouteTests {
 
         #expect(try [created, changed].map { try $0.document(RuleDocument.self).scope } == ["group", "pool"])
         #expect(wrong.status == 400 && tagged.status == 403)
+        #expect(try created.document(RuleDocument.self).author == "manager")
     }
 }

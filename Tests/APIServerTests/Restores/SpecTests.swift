@@ -328,8 +328,9 @@ struct SpecTests {
             "ranges": ["10.0.20.50-250/24"], "gateways": ["10.0.20.1"], "nameServers": ["10.0.20.2"], "firewall": {"add": ["tcp:80"]}}}
             """
         _ = try await old.scene.send("POST", "/v1/networks", network)
-        let rule = RuleDefinition(
+        var rule = RuleDefinition(
             name: try #require(RuleName("apart")), kind: .antiAffinity, strength: .soft, machines: [db.name], tags: tags, scope: .pool)
+        rule.formerAuthor = .manager
         var plan = BackupPlanDefinition(
             name: try #require(BackupName("nightly")), tags: tags,
             schedule: BackupSchedule(minuteOfDay: 5, everyHours: 12, days: 63, timeZone: "Europe/Berlin"), targets: [try Self.vault().name],

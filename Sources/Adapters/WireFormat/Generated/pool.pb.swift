@@ -2401,11 +2401,21 @@ nonisolated struct WireCreateRule: Sendable {
   /// Clears the value of `scope`. Subsequent reads from it will return its default value.
   mutating func clearScope() {self._scope = nil}
 
+  var formerAuthor: String {
+    get {_formerAuthor ?? String()}
+    set {_formerAuthor = newValue}
+  }
+  /// Returns true if `formerAuthor` has been explicitly set.
+  var hasFormerAuthor: Bool {self._formerAuthor != nil}
+  /// Clears the value of `formerAuthor`. Subsequent reads from it will return its default value.
+  mutating func clearFormerAuthor() {self._formerAuthor = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _scope: String? = nil
+  fileprivate var _formerAuthor: String? = nil
 }
 
 /// Absent fields do not change.
@@ -10192,11 +10202,21 @@ nonisolated struct WireRuleState: Sendable {
 
   var isUnconfirmed: Bool = false
 
+  var author: String {
+    get {_author ?? String()}
+    set {_author = newValue}
+  }
+  /// Returns true if `author` has been explicitly set.
+  var hasAuthor: Bool {self._author != nil}
+  /// Clears the value of `author`. Subsequent reads from it will return its default value.
+  mutating func clearAuthor() {self._author = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _definition: WireCreateRule? = nil
+  fileprivate var _author: String? = nil
 }
 
 /// The end of an account or a token, and its lifetime at the beginning.
@@ -17162,7 +17182,7 @@ nonisolated extension WireTagSelector: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireCreateRule: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateRule"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}strength\0\u{1}machines\0\u{1}tags\0\u{2}p\u{7}scope\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}strength\0\u{1}machines\0\u{1}tags\0\u{2}p\u{7}scope\0\u{4}A\u{2}former_author\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17176,6 +17196,7 @@ nonisolated extension WireCreateRule: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.machines) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
       case 501: try { try decoder.decodeSingularStringField(value: &self._scope) }()
+      case 630: try { try decoder.decodeSingularStringField(value: &self._formerAuthor) }()
       default: break
       }
     }
@@ -17204,6 +17225,9 @@ nonisolated extension WireCreateRule: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try { if let v = self._scope {
       try visitor.visitSingularStringField(value: v, fieldNumber: 501)
     } }()
+    try { if let v = self._formerAuthor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 630)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17214,6 +17238,7 @@ nonisolated extension WireCreateRule: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.machines != rhs.machines {return false}
     if lhs.tags != rhs.tags {return false}
     if lhs._scope != rhs._scope {return false}
+    if lhs._formerAuthor != rhs._formerAuthor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -31085,7 +31110,7 @@ nonisolated extension WireTokenState: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireRuleState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RuleState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{4}+changed_at\0\u{4}J\u{7}is_unconfirmed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{4}+changed_at\0\u{4}J\u{7}is_unconfirmed\0\u{2}@\u{2}author\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -31097,6 +31122,7 @@ nonisolated extension WireRuleState: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 2: try { try decoder.decodeSingularMessageField(value: &self._definition) }()
       case 45: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
       case 503: try { try decoder.decodeSingularBoolField(value: &self.isUnconfirmed) }()
+      case 631: try { try decoder.decodeSingularStringField(value: &self._author) }()
       default: break
       }
     }
@@ -31119,6 +31145,9 @@ nonisolated extension WireRuleState: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.isUnconfirmed != false {
       try visitor.visitSingularBoolField(value: self.isUnconfirmed, fieldNumber: 503)
     }
+    try { if let v = self._author {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 631)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -31127,6 +31156,7 @@ nonisolated extension WireRuleState: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs._definition != rhs._definition {return false}
     if lhs.changedAt != rhs.changedAt {return false}
     if lhs.isUnconfirmed != rhs.isUnconfirmed {return false}
+    if lhs._author != rhs._author {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,9 +18,9 @@ struct AuthorKeeper {
         case change(VirtualMachineID, MachineChange, Values)
         case lock(VirtualMachineID, Author?)
         case pause(VirtualMachineID, Author?)
-        case tag(VirtualMachineID, TagKey, isNew: Bool)
-        /// The tags by which a plan begins to select machines.
-        case plan([TagSelector])
+        case tag(VirtualMachineID, TagKey, formerValue: String?)
+        /// The tags by which a plan or a hard rule begins to select machines.
+        case selection([TagSelector])
     }
 
     private let author: Author?
@@ -47,7 +47,13 @@ struct AuthorKeeper {
         case .backup(.putPlan(let plan, _)):
             let known: [TagSelector] = state.backups.plans[plan.name]?.definition.tags ?? []
             let added: [TagSelector] = plan.tags.filter { !known.contains($0) }
-            return added.isEmpty ? nil : .plan(added)
+            return added.isEmpty ? nil : .selection(added)
+        case .createRule(let rule): return rule.formerAuthor == nil && !rule.hardTags.isEmpty ? .selection(rule.hardTags) : nil
+        case .rule(let reference, .change(let change)):
+            guard let rule = state.rule(reference), rule.author(after: change, by: state.presentAuthor) == .manager else { return nil }
+            let known: [TagSelector] = rule.author == .manager ? rule.definition.hardTags : []
+            let added: [TagSelector] = rule.definition.changed(by: change).hardTags.filter { !known.contains($0) }
+            return added.isEmpty ? nil : .selection(added)
         default: return nil
         }
     }
@@ -63,8 +69,8 @@ struct AuthorKeeper {
         case .lock(isOn: true): return stored.machine.isLocked && state.presentAuthor != .manager ? nil : .lock(id, state.presentAuthor)
         case .pause: return .pause(id, state.presentAuthor)
         case .start, .resume, .unpause, .reboot, .stop: return stored.machine.authors.pause == nil ? nil : .pause(id, nil)
-        case .putTag(let key, _): return .tag(id, key, isNew: stored.machine.tags[key] == nil)
-        case .deleteTag(let key): return .tag(id, key, isNew: false)
+        case .putTag(let key, _): return .tag(id, key, formerValue: stored.machine.tags[key])
+        case .deleteTag(let key): return .tag(id, key, formerValue: nil)
         default: return nil
         }
     }
@@ -75,7 +81,7 @@ struct AuthorKeeper {
             guard let machine = state.machine(withUUID: uuid) else { return }
             var authors: SettingAuthors = SettingAuthors()
             for setting in GuardedSetting.allCases where machine.hasValue(for: setting) { authors[setting] = author }
-            for (key, value) in machine.tags { authors.tags[key] = authorOfTag(key, value, isNew: true, keeping: nil, state) }
+            for (key, value) in machine.tags { authors.tags[key] = authorOfTag(key, value, after: nil, keeping: nil, state) }
             state.machines.setAuthors(authors, of: machine.id, at: state.appliedIndex)
         case .restoration(let uuid, let saved):
             // The pool may have refused a part of the machine.
@@ -83,17 +89,20 @@ struct AuthorKeeper {
             var authors: SettingAuthors = SettingAuthors()
             for setting in GuardedSetting.allCases where machine.hasValue(for: setting) { authors[setting] = saved[setting] }
             authors.tags = saved.tags.filter { machine.tags[$0.key] != nil }
+            for (key, value) in machine.tags where author == .user && authors.tags[key] == nil {
+                if state.ruleTable.hasHardRule(selecting: [key: value]) { authors.tags[key] = .user }
+            }
             state.machines.setAuthors(authors, of: machine.id, at: state.appliedIndex)
         case .change(let id, let change, let former): follow(change, of: id, after: former, &state)
         case .lock(let id, let locker): Self.change(id, &state) { $0[.lock] = locker }
         case .pause(let id, let pauser): Self.change(id, &state) { $0.pause = pauser }
-        case .tag(let id, let key, let isNew):
+        case .tag(let id, let key, let formerValue):
             let former: Author? = state.machines.stored(id)?.machine.authors.tags[key]
             let value: String? = state.machines.stored(id)?.machine.tags[key]
-            let present: Author? = value.flatMap { authorOfTag(key, $0, isNew: isNew, keeping: former, state) }
+            let present: Author? = value.flatMap { authorOfTag(key, $0, after: formerValue, keeping: former, state) }
             if present != former { Self.change(id, &state) { $0.tags[key] = present } }
-        case .plan(let selectors):
-            // The administrator relies on the machines that the plan selects now, whoever has tagged them.
+        case .selection(let selectors):
+            // The manager relies on the machines that are selected now, whoever has tagged them.
             for id in state.machines.keys.sorted() {
                 let keys: [TagKey] = selectors.filter { $0.selects(state.machines.stored(id)?.machine.tags ?? [:]) }.map(\.key)
                 Self.change(id, &state) { authors in
@@ -118,10 +127,16 @@ struct AuthorKeeper {
         state.machines.setAuthors(authors, of: id, at: state.appliedIndex)
     }
 
-    private func authorOfTag(_ key: TagKey, _ value: String, isNew: Bool, keeping former: Author?, _ state: PoolState) -> Author? {
-        guard author == .manager else { return isNew && author == .user && SkippedDisks.isTag(key) ? .user : former }
+    private func authorOfTag(_ key: TagKey, _ value: String, after formerValue: String?, keeping former: Author?, _ state: PoolState)
+        -> Author?
+    {
+        guard author == .manager else {
+            guard author == .user, former == nil else { return former }
+            if formerValue == nil, SkippedDisks.isTag(key) { return .user }
+            return state.ruleTable.hasHardRule(selecting: [key: value], butNot: formerValue.map { [key: $0] } ?? [:]) ? .user : nil
+        }
         let isOfPlan: Bool = state.backups.plans.values.contains { plan in plan.definition.tags.contains { $0.selects([key: value]) } }
-        return isOfPlan ? .manager : nil
+        return isOfPlan || state.ruleTable.hasHardRule(selecting: [key: value]) ? .manager : nil
     }
 
     private static func change(_ id: VirtualMachineID, _ state: inout PoolState, _ body: (inout SettingAuthors) -> Void) {

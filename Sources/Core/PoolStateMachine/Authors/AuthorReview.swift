@@ -22,7 +22,11 @@ struct AuthorReview {
         case .change(let change): try check(change, of: machine)
         case .putTag(let key, let value): try checkTag(key, becoming: value, of: machine)
         case .deleteTag(let key): try checkTag(key, becoming: nil, of: machine)
-        case .assign(_, let group?): try checkPlans(of: machine, movingTo: try state.accountTable.number(of: group))
+        case .assign(_, let group?):
+            let target: GroupID = try state.accountTable.number(of: group)
+            try checkPlans(of: machine, movingTo: target)
+            guard target != machine.group, managersRules(of: machine).contains(where: { $0.scope == .group }) else { return }
+            throw Refused(.notAllowed, .leavingRuleNeedsManager(vm: machine.name))
         case .pause: try checkPause(of: machine)
         case .delete: try checkDeletion(of: machine)
         default: break
@@ -94,8 +98,21 @@ struct AuthorReview {
     /// An older backup would bring the machine back without the manager's values.
     private func checkDeletion(of machine: VirtualMachine) throws(Refused) {
         let settings: [GuardedSetting] = [.preferredServers, .cap, .protection]
-        guard let setting = settings.first(where: { machine.authors[$0] == .manager }) else { return }
-        throw Refused(.notAllowed, .deletionNeedsManager(setting: setting, vm: machine.name))
+        if let setting = settings.first(where: { machine.authors[$0] == .manager }) {
+            throw Refused(.notAllowed, .deletionNeedsManager(setting: setting, vm: machine.name))
+        }
+        guard managersRules(of: machine).isEmpty else { throw Refused(.notAllowed, .deletionLeavesRule(vm: machine.name)) }
+        for plan in state.backups.plansInOrder.map(\.definition) {
+            guard let tag = plan.tags.first(where: { $0.selects(machine.tags) && machine.authors.tags[$0.key] == .manager }) else {
+                continue
+            }
+            throw Refused(.notAllowed, .deletionLeavesPlan(plan: plan.name, vm: machine.name, tag: tag.key))
+        }
+    }
+
+    /// The hard rules into which a manager has put the machine.
+    private func managersRules(of machine: VirtualMachine) -> [RuleDefinition] {
+        state.rules(of: machine).filter { $0.definition.strength == .hard && $0.author(ofMember: machine) == .manager }.map(\.definition)
     }
 
     /// A rolling reboot lets a paused guest run for its migration. A new pause in between would make the reboot fail.
@@ -114,6 +131,9 @@ struct AuthorReview {
         try state.ruleTable.requireNoRuleOfPool(selecting: after, insteadOf: before, of: machine.name)
         if before.isEmpty, !after.isEmpty, SkippedDisks.isTag(key) { try requireNoPlan(for: machine) }
         guard machine.authors.tags[key] == .manager else { return }
+        if state.ruleTable.hasHardRule(selecting: before, butNot: after) {
+            throw Refused(.notAllowed, .leavingRuleNeedsManager(vm: machine.name, tag: key))
+        }
         for plan in state.backups.plansInOrder {
             let tags: [TagSelector] = plan.definition.tags
             guard tags.contains(where: { $0.selects(before) }), !tags.contains(where: { $0.selects(after) }) else { continue }

@@ -231,7 +231,9 @@ enum BackupCommands {
             let unfrozen: Message = findings.backup?.hasFailedFreeze == true ? .backupFreezeFailed : .empty
             let lacksFiles: Bool = findings.backup?.lacksBootFiles == true || !state.provesBackups
             let omission: Message = lacksFiles ? machine?.omissionOfBackup ?? .empty : .empty
-            state.context.endTask(job.id, .done, cause: Message.sequence([cause, unfrozen, skips, omission]).bounded)
+            let media: [String] = machine.map { SkippedDisks.media(of: $0, state) } ?? []
+            let omissions: [Message] = media.isEmpty ? [omission] : [omission, .backupLacksMedia(files: media)]
+            state.context.endTask(job.id, .done, cause: Message.sequence([cause, unfrozen, skips] + omissions).bounded)
             if job.work == .expire, let count = findings.backup?.deleted, count > 0 {
                 state.context.note(.backupTarget, job.target.text, .backupDeleted, .backupsHaveExpired(count: count, name: job.target))
             }

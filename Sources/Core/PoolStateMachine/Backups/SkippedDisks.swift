@@ -26,6 +26,16 @@ package struct SkippedDisks {
         }
     }
 
+    /// The files outside the repositories that are in the machine's CD drives. No backup has them.
+    static func media(of machine: VirtualMachine, _ state: PoolState) -> [String] {
+        guard state.context.decides(by: .backupNamesMedia) else { return [] }
+        let disks: [DiskConfiguration]
+        do { disks = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings.disks } catch { return [] }
+        // An address in the network can have a password.
+        let paths: [String] = disks.filter { $0.isCDROM && !$0.isOnNetwork }.compactMap(\.hostPath).map(StoragePath.normalized)
+        return paths.filter { state.volumes.at($0) == nil }
+    }
+
     static func isTag(_ key: TagKey) -> Bool { key.text.hasPrefix(prefix) }
 
     /// A user's tags count only while no plan selects the machine. He may have set them before the plan was made.

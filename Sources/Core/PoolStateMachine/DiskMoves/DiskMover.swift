@@ -23,10 +23,10 @@ enum DiskMover {
     ///
     /// - Parameter isRequested: false for the migrations of maintenance jobs. No quota holds them up.
     static func migrate(
-        _ id: VirtualMachineID, _ wish: MigrationRequest, _ carriage: DiskCarriage, isRequested: Bool, liftsUsersPin: Bool = false,
+        _ id: VirtualMachineID, _ wish: MigrationRequest, _ carriage: DiskCarriage, isRequested: Bool, liftsUsersLimits: Bool = false,
         _ state: inout PoolState
     ) throws(Refused) -> CommandResult {
-        let (step, carried) = try OperationReview(state).migrate(id, wish, carriage, liftsUsersPin: liftsUsersPin)
+        let (step, carried) = try OperationReview(state).migrate(id, wish, carriage, liftsUsersLimits: liftsUsersLimits)
         if let carried, let placement = step.machine.placement {
             if isRequested { try DiskMoveReview(state).requirePermission(for: carried, of: step.machine) }
             try DiskMoveReview(state).requireRelocatable(carried, of: step.machine)

@@ -101,7 +101,7 @@ struct OperationReview {
         return step
     }
 
-    func migrate(_ id: VirtualMachineID, _ wish: MigrationRequest, _ carriage: DiskCarriage, liftsUsersPin: Bool = false)
+    func migrate(_ id: VirtualMachineID, _ wish: MigrationRequest, _ carriage: DiskCarriage, liftsUsersLimits: Bool = false)
         throws(Refused) -> (MachineStep, CarriedDisks?)
     {
         let machine = try machine(id, for: .migrate)
@@ -112,7 +112,7 @@ struct OperationReview {
         try machine.requireMovable()
         guard let placement = machine.placement, let source = state.servers[placement.server], source.isSessionOpen, source.isReachable,
             placement.session == source.session,
-            let outlook = state.placer.migrationOutlook(of: machine, to: wanted, carriage, liftsUsersPin: liftsUsersPin)
+            let outlook = state.placer.migrationOutlook(of: machine, to: wanted, carriage, liftsUsersLimits: liftsUsersLimits)
         else {
             throw Refused(.machineStateForbids, .sourceUnreachable(server: serverName(of: machine), vm: machine.name))
         }

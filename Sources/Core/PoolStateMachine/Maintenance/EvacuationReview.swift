@@ -21,6 +21,8 @@ package struct EvacuationPlan: Hashable, Sendable {
         package let canRestart: Bool
         /// Whether the machine would stay off after that, because its guest does not run.
         package let staysOff: Bool
+        /// Whether a rolling reboot ends the domain also without the permission to shut machines down.
+        package let endsAnyway: Bool
         /// The task that copies a disk of the machine now.
         let copyTask: TaskID?
     }
@@ -32,7 +34,7 @@ package struct EvacuationPlan: Hashable, Sendable {
 
     /// The reason why a rolling reboot cannot take this server. Nil if it can.
     package func obstacle(mayShutDown: Bool) -> Message? {
-        let stuck = staying.filter { !mayShutDown || !$0.canRestart }
+        let stuck = staying.filter { !(mayShutDown || $0.endsAnyway) || !$0.canRestart }
         guard !stuck.isEmpty else { return nil }
         if let copied = stuck.first(where: { $0.copyTask != nil }) {
             return Message.rebootMeetsCopy(vm: copied.machine, server: server, task: copied.copyTask)
@@ -53,7 +55,7 @@ struct EvacuationReview {
 
     /// Begins all migrations on a copy of the state, so that each machine finds only the room that the former ones have left.
     ///
-    /// - Parameter isForReboot: a rolling reboot also moves the machines that a user has pinned or paused.
+    /// - Parameter isForReboot: a rolling reboot also moves the machines that a user has pinned, paused or put into a hard rule.
     func plan(of server: Server, isForReboot: Bool = false) -> EvacuationPlan {
         var plan = EvacuationPlan(server: server.name)
         var copy = state
@@ -79,7 +81,8 @@ struct EvacuationReview {
                 plan.staying.append(
                     EvacuationPlan.Stay(
                         id: machine.id, machine: machine.name, cause: cause, canRestart: canRestart,
-                        staysOff: isIdle && !machine.shouldRunAgain, copyTask: state.copyTask(of: machine)))
+                        staysOff: isIdle && !machine.shouldRunAgain, endsAnyway: canRestart && state.isEndedGuestOfUsers(machine.id),
+                        copyTask: state.copyTask(of: machine)))
             }
         }
         return plan
@@ -105,7 +108,7 @@ struct EvacuationReview {
     {
         if let migration = machine.migration, let target = state.servers[migration.target] { return (target, migration.isLive, nil) }
         guard state.directory[server.id].isHeard,
-            let outlook = state.placer.migrationOutlook(of: machine, to: nil, .ifNeeded, liftsUsersPin: isForReboot)
+            let outlook = state.placer.migrationOutlook(of: machine, to: nil, .ifNeeded, liftsUsersLimits: isForReboot)
         else {
             throw Refused(.machineStateForbids, .sourceUnreachable(server: server.name, vm: machine.name))
         }
@@ -163,6 +166,12 @@ extension PoolState {
     /// Whether a rolling reboot may end the domain of a guest that does not run. Otherwise any user could prevent an update with a pause.
     func isEndedByReboot(_ machine: VirtualMachine) -> Bool {
         (machine.status == .paused || machine.status == .error) && context.decides(by: .rebootEndsIdleGuests)
+    }
+
+    /// Whether only the domain of an ended guest is left, of a machine that users manage. A user can cause that at any time.
+    func isEndedGuestOfUsers(_ id: VirtualMachineID) -> Bool {
+        guard let machine = machines[id], machine.status == .error, machine.placement != nil else { return false }
+        return isEndedByReboot(machine) && RuleScopes(self).circle(of: machine) != nil
     }
 
     func isCopied(_ machine: VirtualMachine) -> Bool { copyTask(of: machine) != nil }

@@ -51,6 +51,7 @@ extension PoolState {
         let cause = Message.migrationOfJobFailed(vm: task.subjectName, cause: task.cause)
         // A stop has cancelled the migration.
         guard task.state == .failed || machines[part.machine]?.intent == .running else { return }
+        if job.reboot != nil, isEndedGuestOfUsers(part.machine) { return }
         guard job.reboot == nil else { return end(job, .failed, cause: cause) }
         // The cause may be the target, and the second attempt may get another one.
         guard job.stage == .leaving, task.state == .failed, !job.retried.contains(part.machine) else {
@@ -78,6 +79,14 @@ extension PoolState {
         return true
     }
 
+    /// The first member of such a rule must break it once more to return.
+    private func isInUsersAffinity(_ id: VirtualMachineID) -> Bool {
+        guard let machine = machines[id] else { return false }
+        return rules(of: machine).contains { rule in
+            rule.definition.kind == .affinity && rule.definition.strength == .hard && rule.author(ofMember: machine) == .user
+        }
+    }
+
     /// - Returns: whether a migration has begun.
     private mutating func migrate(_ move: PlannedMove, _ job: inout MaintenanceJob) -> Bool {
         job.planned.removeAll { $0 == move }
@@ -85,12 +94,16 @@ extension PoolState {
             return false
         }
         guard job.kind != .balance || mayBalance(move.machine, in: job.task) else { return false }
+        if job.reboot != nil, job.stage == .leaving, isEndedGuestOfUsers(move.machine) {
+            job.toStop.append(move.machine)
+            return false
+        }
         do throws(Refused) {
             // A shutdown has no time for disks, and no balance is worth copying them.
             let carriage: DiskCarriage = job.kind == .shutDownServer || job.kind == .balance ? .none : .ifNeeded
             _ = try DiskMover.migrate(
                 move.machine, MigrationRequest(target: move.target), carriage, isRequested: false,
-                liftsUsersPin: job.reboot != nil && job.stage == .leaving, &self)
+                liftsUsersLimits: job.reboot != nil && (job.stage == .leaving || isInUsersAffinity(move.machine)), &self)
         } catch {
             job.giveUp(move.machine, cause: error.refusal.message)
             if job.reboot != nil, job.stage == .leaving { end(job, .failed, cause: error.refusal.message) }

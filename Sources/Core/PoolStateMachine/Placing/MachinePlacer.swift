@@ -23,6 +23,7 @@ package struct MigrationOutlook: Hashable, Sendable {
 /// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
 struct MachinePlacer {
     let state: PoolState
+    private var liftsUsersRules: Bool = false
 
     init(_ state: PoolState) { self.state = state }
 
@@ -61,11 +62,15 @@ struct MachinePlacer {
         let question = PlacementQuestion(
             requirements: requirements, preferredServers: machine.preferredServers, candidates: candidates,
             overcommitRatio: state.settings.overcommitRatio, leftOut: without,
-            rules: state.placementRules(of: machine),
+            rules: rules(of: machine, liftsUsersLimits: liftsUsersRules),
             sighting: state.sightings(of: machine.id).first { !without.contains($0.server) }, savedState: savedStatePlace(of: machine),
             move: moving, disks: diskSituation(of: machine, requirements.disks, isOpening: moving != nil, carrying: carrying),
             devices: state.devices.granted(to: machine))
         return PlacementPlanner.decide(question)
+    }
+
+    private func rules(of machine: VirtualMachine, liftsUsersLimits: Bool) -> [PlacementRule] {
+        state.ruleTable.placementRules(of: machine, state.machines, RuleScopes(state), liftsUsersLimits: liftsUsersLimits)
     }
 
     /// Leaves out what a placed machine has reserved already, so that the machine does not compete with itself.
@@ -179,15 +184,20 @@ struct MachinePlacer {
         return outlook(carrying: plans)
     }
 
-    /// - Parameter liftsUsersPin: whether the machine may leave the servers that a user has preferred, if none of them can take it.
-    func migrationOutlook(of machine: VirtualMachine, to target: ServerID?, _ carriage: DiskCarriage, liftsUsersPin: Bool)
+    /// - Parameter liftsUsersLimits: whether the machine may ignore a user's preferred servers and hard rules, if no server fits them.
+    func migrationOutlook(of machine: VirtualMachine, to target: ServerID?, _ carriage: DiskCarriage, liftsUsersLimits: Bool)
         -> MigrationOutlook?
     {
         let strict: MigrationOutlook? = migrationOutlook(of: machine, to: target, carriage)
-        guard liftsUsersPin, machine.isPinnedByUser, strict?.decision.chosen == nil else { return strict }
+        guard liftsUsersLimits, strict?.decision.chosen == nil else { return strict }
         var free: VirtualMachine = machine
-        free.preferredServers = []
-        return migrationOutlook(of: free, to: target, carriage)
+        if machine.isPinnedByUser {
+            free.preferredServers = []
+            if let unpinned = migrationOutlook(of: free, to: target, carriage), unpinned.decision.chosen != nil { return unpinned }
+        }
+        var lenient: MachinePlacer = self
+        lenient.liftsUsersRules = true
+        return lenient.migrationOutlook(of: free, to: target, carriage)
     }
 
     func chosen(
@@ -210,7 +220,10 @@ struct MachinePlacer {
         // The target would not run the guest beside an unmanaged domain, and the guest would be lost.
         if let sighting = state.sightings(of: machine.id).first { return Message.migrationBesideInstance(instance: sighting.message) }
         // During the transfer, rules and tags can change, and other members can start.
-        for rule in state.placementRules(of: machine) where rule.strength == .hard {
+        let isForReboot: Bool = state.maintenanceJobs.contains { job in
+            job.reboot != nil && job.running.contains { $0.machine == machine.id }
+        }
+        for rule in rules(of: machine, liftsUsersLimits: isForReboot) where rule.strength == .hard {
             guard let conflict = rule.conflict(on: target.id, named: { state.servers[$0]?.name }) else { continue }
             // The cause stays with the machine, also if it gets another owner later. So it names nothing.
             return .serverRefuses(server: target.name, reason: shown(.brokenRule(conflict), to: .nothing).message)

@@ -45,8 +45,9 @@ extension PoolState {
     package func givesWay(_ machine: VirtualMachine, to stranded: [VirtualMachineID], on lost: [RepositoryPlace]) -> Bool {
         if lost.contains(where: machine.writes) { return true }
         // Each member of its group can pause a machine, pin it, or put it into a rule, whoever owns it.
-        let isInUsersRule: Bool = rules(of: machine).map(\.definition).contains {
-            $0.strength == .hard && $0.scope == .group && $0.tags.isEmpty
+        let isInUsersRule: Bool = rules(of: machine).contains { rule in
+            let mayBeOfUser: Bool = rule.author == nil && rule.definition.scope == .group && rule.definition.tags.isEmpty
+            return rule.definition.strength == .hard && (mayBeOfUser || rule.author(ofMember: machine) == .user)
         }
         if machine.status == .paused || machine.isPinnedByUser || isInUsersRule, let group = machine.group,
             stranded.contains(where: { machines[$0]?.group != group })

@@ -38,7 +38,7 @@ enum RulePart: Hashable, Sendable {
 struct ScopeChoice {
     private let scopes: RuleScopes
     /// Nil in data format 1, whose rules have no scope.
-    private let author: Author?
+    let author: Author?
 
     init(_ state: PoolState) {
         scopes = RuleScopes(state)

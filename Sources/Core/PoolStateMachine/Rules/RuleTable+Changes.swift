@@ -4,6 +4,8 @@ import PoolModel
 struct RuleTransition {
     let former: RuleDefinition
     let present: RuleDefinition
+    /// Whether a user's rule has become soft for that of a manager.
+    var yields: Bool = false
 }
 
 extension RuleTable {
@@ -12,13 +14,13 @@ extension RuleTable {
         _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {
         let rule = try existingRule(id)
-        if let transition = try apply(change, to: rule, seenBy: visibility, choice, &machines, context) { note(transition, &context) }
+        for transition in try apply(change, to: rule, seenBy: visibility, choice, &machines, context) { note(transition, &context) }
         return .none
     }
 
     /// Adds a machine to rules by its name, and removes it from others. If one rule refuses, no rule changes.
     ///
-    /// - Returns: the rules that changed, in the order of their numbers.
+    /// - Returns: the rules that changed.
     mutating func changeRules(
         of machine: VirtualMachine, by change: MachineChange, seenBy visibility: Visibility, _ choice: ScopeChoice,
         _ machines: inout MachineTable, _ context: ApplyContext
@@ -38,9 +40,7 @@ extension RuleTable {
                 let difference = RuleChange(
                     addedMachines: isAdded ? [machine.name] : [],
                     removedMachines: removed.contains(id) ? [machine.name] : [])
-                if let transition = try apply(difference, to: rule, seenBy: visibility, choice, &machines, context) {
-                    transitions.append(transition)
-                }
+                transitions += try apply(difference, to: rule, seenBy: visibility, choice, &machines, context)
             }
         } catch {
             (self, machines.ruleIndex) = former
@@ -62,7 +62,7 @@ extension RuleTable {
         for rule in machines.ruleIndex.rules(of: former, [:]).compactMap({ rules[$0] }) {
             let present = rule.definition.changed(by: RuleChange(addedMachines: [name], removedMachines: [former]))
             remove(rule, &machines)
-            add(Rule(id: rule.id, definition: present, changedAt: context.index, isUnconfirmed: rule.isUnconfirmed), &machines)
+            add(rule.with(present, at: context.index), &machines)
             context.note(.rule, present.name.text, .ruleChanged, .ruleMemberRenamed(rule: present.name, former: former, vm: name))
         }
     }
@@ -76,7 +76,7 @@ extension RuleTable {
                 context.note(.rule, present.name.text, .ruleDeleted, .emptyRuleDeleted(rule: present.name, vm: name))
                 continue
             }
-            add(Rule(id: rule.id, definition: present, changedAt: context.index, isUnconfirmed: rule.isUnconfirmed), &machines)
+            add(rule.with(present, at: context.index), &machines)
             note(RuleTransition(former: rule.definition, present: present), &context)
         }
     }
@@ -89,16 +89,19 @@ extension RuleTable {
 
     // MARK: One rule
 
-    /// - Returns: nil if the change has no effect.
+    /// - Returns: the rules that have changed. Empty if the change has no effect.
     private mutating func apply(
         _ change: RuleChange, to rule: Rule, seenBy visibility: Visibility, _ choice: ScopeChoice, _ machines: inout MachineTable,
         _ context: ApplyContext
-    ) throws(Refused) -> RuleTransition? {
+    ) throws(Refused) -> [RuleTransition] {
         try check(change, to: rule.definition)
         let former = rule.definition
         var present = former.changed(by: change)
         let isUnconfirmed: Bool = rule.isUnconfirmed && change.strength == nil && change.scope == nil
-        guard present != former || isUnconfirmed != rule.isUnconfirmed else { return nil }
+        let author: Author? = rule.author(after: change, by: choice.author)
+        let isTakenOver: Bool = author == .manager && rule.author != .manager
+        guard present != former || isUnconfirmed != rule.isUnconfirmed || isTakenOver else { return [] }
+        try rule.requireChangeable(by: choice.author)
         present.scope = try choice.scope(of: present, after: former, wanted: change.scope, machines)
         try check(present, new: change.addedMachines.filter { !former.machines.contains($0) }, machines)
         // A change that only loosens a rule is always allowed. Later tags may have made rules contradict each other, and the change may fix
@@ -107,10 +110,11 @@ extension RuleTable {
             present.strength == .hard
             && (former.strength == .soft || !Set(present.machines).isSubset(of: former.machines)
                 || !Set(present.tags).isSubset(of: former.tags))
-        if isTightened { try checkContradiction(of: present, seenBy: visibility, machines) }
+        if isTightened { try checkContradiction(of: present, by: author, seenBy: visibility, machines) }
         remove(rule, &machines)
-        add(Rule(id: rule.id, definition: present, changedAt: context.index, isUnconfirmed: isUnconfirmed), &machines)
-        return RuleTransition(former: former, present: present)
+        let changed: Rule = Rule(id: rule.id, definition: present, changedAt: context.index, isUnconfirmed: isUnconfirmed, author: author)
+        add(changed, &machines)
+        return [RuleTransition(former: former, present: present)] + softenUsersRules(contradicting: changed, &machines, context)
     }
 
     private func check(_ change: RuleChange, to rule: RuleDefinition) throws(Refused) {
@@ -154,11 +158,12 @@ extension RuleTable {
         }
         let before = former.strength == present.strength ? nil : former.strength
         let (added, removed) = (members(of: present, without: former), members(of: former, without: present))
-        return [
+        let sentences: [Message] = [
             .ruleWasChanged(rule: present.name, former: before, strength: present.strength),
             added.isEmpty ? .empty : .addedToRule(members: added),
             removed.isEmpty ? .empty : .removedFromRule(members: removed),
             present.scope == former.scope ? .empty : .ruleHasScope(scope: present.scope),
         ]
+        return transition.yields ? sentences + [Message.ruleYieldsToManager] : sentences
     }
 }

@@ -25,6 +25,9 @@ struct RuleTable: Sendable {
         _ context: inout ApplyContext
     ) throws(Refused) -> CommandResult {
         var definition: RuleDefinition = wanted
+        definition.formerAuthor = nil
+        let former: FormerAuthor? = choice.author == .manager ? wanted.formerAuthor : nil
+        let author: Author? = (former ?? FormerAuthor(choice.author)).author
         definition.scope = try choice.scope(of: wanted, after: nil, wanted: wanted.scope, machines)
         if let other = rule(named: definition.name) {
             guard machines.sees(other.definition, visibility) else {
@@ -36,13 +39,15 @@ struct RuleTable: Sendable {
             throw Refused(.tooManyRules, .ruleLimitReached(limit: PoolLimits.rules))
         }
         try check(definition, new: definition.machines, machines)
-        try checkContradiction(of: definition, seenBy: visibility, machines)
-        add(Rule(id: RuleID(context.index.number), definition: definition), &machines)
+        try checkContradiction(of: definition, by: author, seenBy: visibility, machines)
+        let created: Rule = Rule(id: RuleID(context.index.number), definition: definition, author: author)
+        add(created, &machines)
         context.note(
             .rule, definition.name.text, .ruleCreated,
             .ruleWasCreated(
                 rule: definition.name, members: Self.memberList(of: definition), effect: Self.effect(of: definition, isNew: true)))
-        return .rule(RuleID(context.index.number))
+        for transition in softenUsersRules(contradicting: created, &machines, context) { note(transition, &context) }
+        return .rule(created.id)
     }
 
     func existingRule(_ id: RuleID) throws(Refused) -> Rule {
@@ -72,8 +77,11 @@ struct RuleTable: Sendable {
         machines.ruleIndex.remove(rule)
     }
 
-    mutating func deleteRule(_ id: RuleID, _ machines: inout MachineTable, _ context: inout ApplyContext) throws(Refused) -> CommandResult {
+    mutating func deleteRule(_ id: RuleID, by author: Author?, _ machines: inout MachineTable, _ context: inout ApplyContext)
+        throws(Refused) -> CommandResult
+    {
         let rule = try existingRule(id)
+        try rule.requireChangeable(by: author)
         remove(rule, &machines)
         context.note(.rule, rule.definition.name.text, .ruleDeleted, .ruleWasDeleted(rule: rule.definition.name))
         return .none
@@ -104,8 +112,12 @@ struct RuleTable: Sendable {
     ///
     /// Later tags and machines can also cause a contradiction. It is found when a machine starts.
     ///
-    /// - Parameter sight: the refusal names only objects that this sight includes.
-    func checkContradiction(of definition: RuleDefinition, seenBy visibility: Visibility, _ machines: MachineTable) throws(Refused) {
+    /// - Parameters:
+    ///   - author: the rules of users do not count against that of a manager.
+    ///   - visibility: the refusal names only objects that it includes.
+    func checkContradiction(of definition: RuleDefinition, by author: Author?, seenBy visibility: Visibility, _ machines: MachineTable)
+        throws(Refused)
+    {
         guard definition.strength == .hard else { return }
         let opposites = rulesInOrder.filter { $0.definition.strength == .hard && $0.definition.kind != definition.kind }
         guard !opposites.isEmpty else { return }
@@ -128,6 +140,7 @@ struct RuleTable: Sendable {
             let name = stored.machine.name
             for id in machines.ruleIndex.rules(of: name, stored.machine.tags) {
                 guard let other = rules[id]?.definition, other.strength == .hard, other.kind != definition.kind else { continue }
+                guard author != .manager || rules[id]?.author != .user else { continue }
                 if let first = firstCommon[id] { throw refusal(other, .twoMachines(vm: first, other: name)) }
                 firstCommon[id] = name
             }
@@ -174,7 +187,11 @@ struct RuleTable: Sendable {
     }
 
     /// The rules of a machine for Placement. They are collected once for a decision, not once for each server.
-    func placementRules(of machine: VirtualMachine, _ machines: MachineTable, _ scopes: RuleScopes) -> [PlacementRule] {
+    ///
+    /// - Parameter liftsUsersLimits: whether a hard rule binds only the machines that no user has put into it.
+    func placementRules(of machine: VirtualMachine, _ machines: MachineTable, _ scopes: RuleScopes, liftsUsersLimits: Bool = false)
+        -> [PlacementRule]
+    {
         rules(of: machine, machines).map { rule in
             let part: RulePart = scopes.part(of: rule.definition, around: Tenant(owner: machine.owner, group: machine.group))
             var members = machines.placedMembers(of: rule.definition, in: part, scopes)
@@ -182,9 +199,13 @@ struct RuleTable: Sendable {
             if rule.definition.kind == .antiAffinity {
                 members.merge(machines.comingMembers(of: rule.definition, in: part, scopes)) { $0.merged(with: $1) }
             }
+            var strength: RuleStrength = rule.definition.strength
+            if liftsUsersLimits, rule.author(ofMember: machine) == .user { strength = .soft }
+            if liftsUsersLimits, strength == .hard {
+                members = members.mapValues { ids in ids.filter { id in machines[id].flatMap { rule.author(ofMember: $0) } != .user } }
+            }
             let others = members.compactMapValues { machines.placedOthers(among: $0, than: machine.id) }
-            return PlacementRule(
-                name: rule.definition.name, kind: rule.definition.kind, strength: rule.definition.strength, others: others)
+            return PlacementRule(name: rule.definition.name, kind: rule.definition.kind, strength: strength, others: others)
         }
     }
 

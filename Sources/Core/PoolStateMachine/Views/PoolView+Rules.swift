@@ -19,7 +19,7 @@ extension PoolView {
             id: rule.id,
             definition: RuleDefinition(
                 name: definition.name, kind: definition.kind, strength: definition.strength, machines: machines, scope: definition.scope),
-            changedAt: rule.changedAt, isUnconfirmed: rule.isUnconfirmed)
+            changedAt: rule.changedAt, isUnconfirmed: rule.isUnconfirmed, author: rule.author)
     }
 
     /// The rules of a machine, by name.

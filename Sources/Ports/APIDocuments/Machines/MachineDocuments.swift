@@ -158,7 +158,7 @@ package struct MachineDocument: PageElement {
                 "setByManager", .managersValue,
                 """
                 The values that a manager has set, and that a user cannot change: `lock`, `preferred-servers`, `cap`, `protection`, and \
-                `tag:KEY` for a tag by which a backup plan selects the machine. Absent if there are none.
+                `tag:KEY` for a tag by which a backup plan or a hard rule selects the machine. Absent if there are none.
                 """),
             Field("owner", "The name of the account that the machine belongs to; absent if it belongs to none."),
             Field("group", "The name of the group that shares the machine; absent if there is none."),

@@ -11,6 +11,7 @@ package struct RuleDocument: PageElement {
     package var broken: [RuleViolationDocument]
     package var scope: String?
     package var isUnconfirmed: Bool?
+    package var author: String?
 
     package static let listKey = "rules"
     package static let schema = SchemaNotes(
@@ -28,6 +29,7 @@ package struct RuleDocument: PageElement {
                 "scope", .ruleScope,
                 "With `group` the rule applies within each group separately, and with `pool` across groups. Absent in data format 1."),
             Field("isUnconfirmed", "True if the upgrade from 0.1.0 has weakened the rule, until a request names its strength or scope."),
+            Field("author", .author, "Who has set the rule. A user cannot change a manager's rule. Absent for a rule from release 0.1.0."),
         ])
 
     package init(

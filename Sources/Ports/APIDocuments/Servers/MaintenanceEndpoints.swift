@@ -125,6 +125,7 @@ package struct StayingMachineDocument: APIObject {
     package var remedy: RemedyDocument?
     package var canRestart: Bool
     package var staysOff: Bool?
+    package var endsAnyway: Bool?
 
     package static let schema = SchemaNotes(
         "StayingMachine", "A virtual machine that cannot leave its server.",
@@ -137,9 +138,11 @@ package struct StayingMachineDocument: APIObject {
                 "Whether a rolling reboot with `shutDown` would shut the machine down and, without `staysOff`, start it again."),
             Field(
                 "staysOff", "True if the guest is paused or has ended. The machine then stays off after that shutdown. Absent otherwise."),
+            Field("endsAnyway", "True if the guest of a user has ended. A rolling reboot then needs no `shutDown`. Absent otherwise."),
         ])
 
-    package init(name: String, cause: String, remedy: RemedyDocument?, canRestart: Bool, staysOff: Bool = false) {
+    package init(name: String, cause: String, remedy: RemedyDocument?, canRestart: Bool, staysOff: Bool = false, endsAnyway: Bool = false) {
+        self.endsAnyway = endsAnyway ? true : nil
         self.staysOff = staysOff ? true : nil
         self.name = name
         self.cause = cause

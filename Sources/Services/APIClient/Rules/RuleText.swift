@@ -22,6 +22,7 @@ package enum RuleText {
         list.add("kind", rule.kind)
         list.add("strength", rule.strength)
         list.add("scope", rule.scope.map { $0 == "pool" ? "pool (across groups)" : "group (within each group separately)" })
+        list.add("set by", rule.author.map { $0 == "manager" ? "a manager (only a manager can change the rule)" : "a user" })
         if rule.isUnconfirmed == true {
             list.add("upgrade", "The upgrade has weakened the rule. Choose its strength or its scope with `ovm rule set \(rule.name)`.")
         }

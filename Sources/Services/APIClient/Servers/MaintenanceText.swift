@@ -28,7 +28,7 @@ package enum MaintenanceText {
             text += server.leaving.filter { $0.repository != nil }.map { "   The disks of \($0.name) are copied there and back." }
             text += server.staying.map { machine in
                 let shutdown: String = machine.staysOff == true ? "is shut down, and stays off" : "is shut down, and started again"
-                let fate = mayShutDown && machine.canRestart ? shutdown : "cannot leave"
+                let fate = (mayShutDown || machine.endsAnyway == true) && machine.canRestart ? shutdown : "cannot leave"
                 return "   \(machine.name) \(fate). \(machine.cause)"
             }
         }

@@ -172,6 +172,7 @@ extension ValueForm {
         case .endAction: words(of: MachineEndAction.self, example: .restart)
         case .placementRefusal: words(of: PlacementRefusalType.self, example: .notEnoughMemory)
         case .ruleKind: words(of: RuleKind.self, example: .antiAffinity)
+        case .author: words(of: Author.self, example: .manager)
         case .ruleScope: words(of: RuleScope.self, example: .group)
         case .ruleStrength: words(of: RuleStrength.self, example: .hard)
         case .tokenStatus: words(of: TokenStatusWord.self, example: .unused)

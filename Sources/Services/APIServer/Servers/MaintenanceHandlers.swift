@@ -141,7 +141,8 @@ extension EvacuationPlanDocument {
             staying: plan.staying.map { stay in
                 let (cause, remedy) = stay.cause.shown
                 return StayingMachineDocument(
-                    name: stay.machine.text, cause: cause ?? "", remedy: remedy, canRestart: stay.canRestart, staysOff: stay.staysOff)
+                    name: stay.machine.text, cause: cause ?? "", remedy: remedy, canRestart: stay.canRestart, staysOff: stay.staysOff,
+                    endsAnyway: stay.endsAnyway)
             })
     }
 }
