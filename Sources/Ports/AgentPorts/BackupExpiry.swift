@@ -14,8 +14,7 @@ extension BackupOperation {
         let left = manual.count { $0.tenant == own && $0.machine.map(exists) == false }
         if left >= limit { return .tooManyBackupsOfDeleted(limit: limit) }
         guard let diskQuota else { return nil }
-        // The target may be forged, so no disk counts more than 4 PiB, and the sum cannot overflow.
-        let used: Int = manual.filter { $0.tenant == own }.flatMap(\.stored.disks).reduce(0) { $0 + Int(min($1.dataBytes >> 20, 1 << 32)) }
+        let used: Int = manual.filter { $0.tenant == own }.reduce(0) { $0 + $1.data.count }
         guard used > 0, used / limit >= diskQuota.count else { return nil }
         return .manualBackupsExceedQuota(used: Mebibytes(used), factor: limit, quota: diskQuota)
     }

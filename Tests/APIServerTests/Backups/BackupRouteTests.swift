@@ -137,6 +137,34 @@ struct BackupRouteTests {
         #expect([excess(10, [:]), excess(10, ["machine": "9"])] == ["too-many-manual-backups", "too-many-backups-of-deleted"])
     }
 
+    @Test("a user deletes no machine while plans have saved 10 times the disk quota of deleted ones", arguments: [9, 10])
+    func limitsDeletedMachines(count: Int) async throws {
+        let scene = try await scene()
+        let name = try #require(BackupName("nas"))
+        let web = try #require(await scene.gateway.state.machines[VirtualMachineID(2)])
+        let group = try #require(web.group)
+        try #require(try await scene.send("PATCH", "/v1/groups/staff", #"{"diskLimitMiB": 2048}"#).status == 200)
+        var plan = BackupPlanDefinition(
+            name: name, tags: [], schedule: BackupSchedule(minuteOfDay: 120), targets: [name], retention: BackupRetention(daily: 7))
+        plan.isForAll = true
+        await scene.gateway.apply(.backup(.putPlan(plan, isNew: true)), Scene.admin)
+        await scene.gateway.apply(.backup(.runPlan(name, minute: 1)), Scene.admin)
+        // Each machine has two backups, and counts once.
+        let machines = [2] + Array(100..<100 + count)
+        let listed = (machines + machines).enumerated().map { number, machine in
+            let labels = ["pool": Scene.pool, "machine": "\(machine)", "group": group.description, "plan": "nas", "slot": "1"]
+            let subject = BackupSubject(kind: .machine, identifier: web.uuid, name: "n", labels: labels)
+            let disk = StoredBackup.Disk(name: "xvda", bytes: 2 << 30, dataBytes: 2 << 30)
+            return ListedBackup(StoredBackup(id: "\(number)", subject: subject, time: .zero, sequence: 1, disks: [disk]), at: name)
+        }
+        backups.listing.withLock { [listed] in $0 = [BackupListing(target: name, backups: listed)] }
+
+        let answer = try await scene.send("DELETE", "/v1/vms/web01", as: "ulla")
+
+        #expect(answer.status == (count == 10 ? 409 : 200))
+        #expect(try await scene.send("DELETE", "/v1/vms/web01").status == (count == 10 ? 200 : 404))
+    }
+
     @Test("the manual backups of all machines of a group hold at most 10 times its disk quota")
     func limitsBackupData() async throws {
         let state = await (try scene()).gateway.state

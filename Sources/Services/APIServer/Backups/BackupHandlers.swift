@@ -130,6 +130,22 @@ struct BackupHandlers: Handlers {
         throw APIRefusal(PoolRefusal(.backupTargetFailed, try await isAdministrator(request) ? failure : failure.withoutTargetDetail))
     }
 
+    /// Refuses a user's deletion of a machine if plans have saved too much of the deleted machines of its group.
+    func requireRoom(afterDeleting reference: MachineReference, _ request: APIRequest) async throws(APIRefusal) {
+        guard try await callers.caller(of: request).role == .user else { return }
+        let saved: VirtualMachine? = try await reads.look(.stale, seenBy: .everything) { state, _ throws(APIRefusal) -> VirtualMachine? in
+            guard let machine = state.machine(reference), request.usable.sees(machine) else { return nil }
+            guard state.groups.values.contains(where: { $0.quota.disk != nil }) else { return nil }
+            return state.backupStandings(of: machine, at: state.poolTime).contains { $0.result != nil } ? machine : nil
+        }.document
+        guard let saved else { return }
+        let lists: [BackupListing] = try await listings(for: request)
+        let excess: Message? = try await reads.look(.stale, seenBy: .everything) { state, _ throws(APIRefusal) -> Message? in
+            lists.compactMap { $0.excess(afterDeleting: saved, in: state) }.first
+        }.document
+        if let excess { throw APIRefusal(PoolRefusal(.backupConflict, excess)) }
+    }
+
     /// The lists of all targets, with the results of all jobs that had ended before the request. The caller must filter them.
     func listings(for request: APIRequest) async throws(APIRefusal) -> [BackupListing] {
         _ = try await reads.look(request, try RequestValues.consistency(of: request)) { state, context throws(APIRefusal) in

@@ -114,6 +114,7 @@ struct MachineHandlers: Handlers {
 
     func deleteMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
         let withDisks = try RequestValues.isSet("disks", request)
+        try await BackupHandlers(api: api).requireRoom(afterDeleting: try References.machine(request), request)
         return try await writes.writeEnding(.machine(try References.machine(request), .delete(withDisks: withDisks)), for: request)
     }
 
