@@ -57,6 +57,11 @@ storage_refusals() {
   is_refused "ceph://$nobody/vms" "${options[@]}"
   is_refused "ceph://$filer/missing" "${options[@]}"
   is_refused "$address" --user ovm --key-file "$work/wrong"
+  # A key of the type aes256k: the type, a time, the length, and 32 bytes.
+  { printf '\2\0\0\0\0\0\0\0\0\0\40\0'; openssl rand 32; } | base64 >"$work/aes256k"
+  is_refused "$address" --user ovm --key-file "$work/aes256k"
+  grep aes256k "$work/refusal"
+  grep Linux "$work/refusal"
 }
 
 part_monitor() {

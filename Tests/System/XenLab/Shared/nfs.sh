@@ -1,17 +1,20 @@
 # NFS-Ganesha, and Samba beside it. README.md of the laboratory describes the functions of a kind.
 address=nfs://$filer/vms
 options=()
-own_parts=smb
+own_parts="exports smb"
 . "$lab/Shared/changes.sh"
 
 storage_create() {
-  mkdir -p "$store"/{vms,iso,backup,samba} /run/{rpcbind,ganesha,samba}
+  mkdir -p "$store"/{vms,three,squashed,iso,backup,samba} /run/{rpcbind,ganesha,samba}
+  chmod 777 "$store/squashed"
   mount -t tmpfs tmpfs /var/lib/nfs
   mkdir /var/lib/nfs/ganesha
   cat >"$store/ganesha.conf" <<CONFIGURATION
 NFS_CORE_PARAM { Enable_NLM = false; Enable_RQUOTA = false; Mount_Path_Pseudo = true; }
 NFSv4 { Only_Numeric_Owners = true; }
 EXPORT { Export_Id = 1; Path = "$store/vms"; Pseudo = /vms; Access_Type = RW; Squash = No_Root_Squash; FSAL { Name = VFS; } }
+EXPORT { Export_Id = 2; Path = "$store/three"; Pseudo = /three; Access_Type = RW; Squash = No_Root_Squash; FSAL { Name = VFS; } }
+EXPORT { Export_Id = 3; Path = "$store/squashed"; Pseudo = /squashed; Access_Type = RW; Squash = Root_Squash; FSAL { Name = VFS; } }
 CONFIGURATION
   daemon rpcbind rpcbind -f
   until_true 60 "rpcinfo -p"
@@ -32,6 +35,18 @@ storage_refusals() {
   is_refused "nfs://$nobody/vms"
   is_refused "nfs://$filer/missing"
   is_refused "smb://$filer/iso" --user root --password-file "$work/wrong"
+}
+
+part_exports() {
+  needs "an export that squashes root is refused" '
+    is_refused nfs://$filer/squashed
+    grep no_root_squash "$work/refusal"
+    [ -z "$(ls -A "$store/squashed")" ]'
+  needs "the address chooses NFS 3" '
+    pool storage add "nfs://$filer/three?version=3"
+    until_true $PATIENCE "is_seen three"
+    for id in $servers; do connections $id | grep "/srv/ovm/three .*vers=3,"; done
+    until_true $PATIENCE "pool storage delete three"'
 }
 
 part_smb() {

@@ -2,7 +2,7 @@
 lun=san:360000000000000000e0000000001000
 address=${lun}1
 options=(--iscsi "$filer,$second_portal" --chap-user ovm --password-file "$work/secret")
-own_parts="path queued script lock"
+own_parts="array path queued script lock"
 . "$lab/Shared/changes.sh"
 
 storage_create() {
@@ -61,6 +61,54 @@ part_path() {
       [ $(count_losses) = $losses ]
       is_unharmed "$before"'
   done
+}
+
+# provisions 0|1: tells the array whether LUN 1 is thin, and lets the servers read that.
+provisions() {
+  local id
+  tgtadm --lld iscsi --mode logicalunit --op update --tid 1 --lun 1 --params "thin_provisioning=$1"
+  for id in $servers; do
+    in_dom0 "-$id" 'for disk in /sys/class/scsi_disk/*; do echo 1 >$disk/device/rescan; cat $disk/zeroing_mode; done'
+  done
+}
+part_array() {
+  victim=$(place one) wwid=${address#san:}
+  # multipath has such an entry for NetApp built in.
+  printf 'devices {\n device {\n  vendor IET\n  product VIRTUAL-DISK\n  flush_on_last_del yes\n }\n}\n' >"$SHARE/maker.conf"
+  install /dev/stdin "$SHARE/last-path" <<'SCRIPT'
+#!/bin/bash
+device=$(dmsetup info --columns --noheadings -o blkdevname -u "mpath-$1")
+paths=$(ls "/sys/block/$device/slaves")
+for path in $paths; do multipathd del path "$path"; done
+table=$(dmsetup table -u "mpath-$1")
+for path in $paths; do multipathd add path "$path"; done
+echo "$table"
+[[ $table = *queue_if_no_path* && $table != *:* ]]
+SCRIPT
+  needs "the settings of 0.1.0 are replaced" '
+    file=/etc/multipath/conf.d/ovm-$wwid.conf
+    in_dom0 -$victim "cp /host/maker.conf /etc/multipath/conf.d/; sed -i /flush_on_last_del/d $file"
+    until_true $PATIENCE "in_dom0 -$victim \"grep flush_on_last_del $file\""
+    until_true $PATIENCE "has_paths 2"'
+  needs "the LUN queues without its last path" '
+    before=$(boot_of_guest)
+    in_dom0 -$victim "multipathd reconfigure"
+    until_true $PATIENCE "in_dom0 -$victim \"multipathd show daemon | grep idle\""
+    in_dom0 -$victim "bash /host/last-path $wwid; rm /etc/multipath/conf.d/maker.conf"
+    until_true $PATIENCE "has_paths 2"
+    is_unharmed "$before"'
+  # The disk has more than the old data of the LUN. So the LUN would grow if the zeros were written.
+  needs "a thin array keeps no space for a new disk" '
+    provisions 1
+    before=$(stat -c %b "$store/lun1")
+    pool disk create thin$round --size 400M --repository vms
+    after=$(stat -c %b "$store/lun1")
+    provisions 0
+    echo "blocks: $before, then $after"
+    [ $after -lt $((before + 32768)) ]
+    is_empty thin$round 400
+    pool disk delete thin$round
+    pool storage empty-bin vms'
 }
 
 lock_owner() { pool storage show vms -o json | value 'd.get("lockedBy", "")' | tr -dc 0-9; }
