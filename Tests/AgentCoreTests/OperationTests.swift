@@ -84,6 +84,39 @@ struct OperationTests {
         #expect(scene.core.state.tasksInOrder.allSatisfy { $0.state == .done })
     }
 
+    @Test("a guest that powers off for a reboot is started again, also if the agent was away meanwhile", arguments: [false, true])
+    func rebootsByPowerButton(isAgentKilled: Bool) throws {
+        var scene = try ReconciliationTests.serving()
+        let machine = try Self.running(&scene)
+        let (epoch, domain) = (try scene.machine(machine).epoch, scene.domains[0].domain)
+        _ = try scene.submit(.rebootMachine(machine, force: false))
+        var asked: [DomainOperation] = []
+        for _ in 0..<10 {
+            scene.answerListings()
+            for (id, operation) in scene.takeOperations() {
+                asked.append(operation)
+                scene.step(.operationEnded(id, .done))
+            }
+            scene.elapse(.milliseconds(100))
+        }
+        #expect(asked == [.reboot(domain: domain)])
+
+        Self.replace(domain, .ended(.powerOff), &scene)
+        if isAgentKilled {
+            let domains = scene.domains
+            scene = try AgentScene(disk: scene.disk, run: 2)
+            scene.domains = domains
+            scene.elapse(.seconds(2))
+        } else {
+            scene.step(.domainsChanged)
+        }
+        settle(&scene)
+
+        #expect(try scene.machine(machine).status == .running)
+        #expect(scene.domains.map(\.ownership?.epoch) == [epoch.next])
+        #expect(scene.core.state.tasksInOrder.allSatisfy { $0.state == .done })
+    }
+
     @Test("a guest that reboots is started again, even if the agent ends between any two steps", arguments: 1...6)
     func honoursRebootAcrossRestarts(_ step: Int) throws {
         var scene = try ReconciliationTests.serving()
