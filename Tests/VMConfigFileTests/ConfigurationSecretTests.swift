@@ -69,5 +69,6 @@ import VMConfigFile
         #expect(lost.lostSecrets.disks == ["xvda", "xvdb"] && lost.lostSecrets.keys == ["extra"])
         #expect(lost.withSecrets(of: whole) == whole)
         #expect(diverted.lostSecrets.disks == ["xvdb"])
+        #expect(lost.withoutLostSecrets().disks.isEmpty && whole.withoutLostSecrets() == whole)
     }
 }

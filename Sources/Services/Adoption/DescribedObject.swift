@@ -237,6 +237,17 @@ package struct DescribedObject: Sendable {
         let lost: (disks: [String], keys: [String]) = settings.lostSecrets
         let others: [String] = lost.keys.filter { !ConfigurationSecret.displayKeys.contains($0) }
         let places: [String] = lost.disks.map { "the disk \($0)" } + others.map { "`\($0)`" }
+        // Nobody can edit the vm.cfg of a template, and each new machine would get the mask as its password.
+        if case .template = content {
+            guard !places.isEmpty else { return DomainConfigurationText.replacingDisplayPasswords(in: text, with: password) }
+            lacks.append(
+                """
+                Template \(name) has lost the part with a key or a password in \(places.joined(separator: ", and in ")), because a \
+                repository keeps no secret. If a new machine needs that part, add it with `ovm vm edit MACHINE`.
+                """)
+            text = DomainConfigurationText.replacingDisplayPasswords(in: settings.canonicalText(), with: password)
+            return try MachineReading.parse(text).settings.withoutLostSecrets().canonicalText()
+        }
         if !places.isEmpty {
             lacks.append(
                 """

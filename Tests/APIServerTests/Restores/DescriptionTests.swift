@@ -46,10 +46,12 @@ struct DescriptionTests {
         return texts
     }
 
-    private func adopt(_ texts: [String: String], confirming codes: [String] = []) async throws -> [AdoptedObjectDocument] {
+    private func adopt(_ texts: [String: String], _ files: [StoredFile] = [], confirming codes: [String] = []) async throws
+        -> [AdoptedObjectDocument]
+    {
         let state = await view(new)
         var plan = AdoptionPlan(of: try state.repository(atPath: "main"), for: nil, .none)
-        try plan.add(AdoptionPlan.Content(survey: RepositorySurvey(files: []), descriptions: texts), [], state)
+        try plan.add(AdoptionPlan.Content(survey: RepositorySurvey(files: files), descriptions: texts), [], state)
         for step in plan.order {
             guard let command = plan.command(of: step, confirmed: codes, state) else { continue }
             for each in plan.newGroups(of: step) + [command] { await new.scene.gateway.apply(each, Scene.admin) }
@@ -102,6 +104,32 @@ struct DescriptionTests {
 
         #expect(former.isCurrent(stored, text) && !former.isCurrent(stored, text + "b"))
         #expect(!present.isCurrent(stored, text) && !present.isCurrent(Description.dated(text, at: LogIndex(3)), text))
+    }
+
+    @Test("an adopted template has no mask in the place of a password")
+    func dropsMaskOfTemplate() async throws {
+        let made = try await old.createMachine(#"{"name": "golden", "memoryMiB": 64, "disks": [{"sizeMiB": 9}]}"#)
+        try await old.end(made.task)
+        let template = try await old.scene.send("POST", "/v1/templates", #"{"name": "base", "fromMachine": "golden"}"#)
+        try await old.end(template.document(TemplateDocument.self).task)
+        var stored = try await texts(signedBy: nil)
+        for key in Array(stored.keys) where key.hasPrefix("template-") { stored[key]?.append("extra = 'quiet password=*** ro'\n") }
+        let files = Array(await view(old).volumes).map { volume in
+            var file = StoredFile(file: volume.file, bytes: 9 << 20, allocatedBytes: 0, changed: .zero)
+            file.label = volume.label
+            return file
+        }
+
+        var objects: [AdoptedObjectDocument] = []
+        for _ in 0..<3 {
+            let codes = objects.compactMap(\.confirmation)
+            objects += try await adopt(stored, files, confirming: codes)
+        }
+
+        let notes = objects.flatMap(\.notes).joined()
+        let adopted = try #require(await view(new).templates.first)
+        #expect(try MachineReading.parse(adopted.configuration).settings.extraArguments == "quiet ro")
+        #expect(notes.contains("`extra`") && !notes.contains("ovm vm edit base"), "\(notes)")
     }
 
     @Test("a description has no secret; the display gets a new password, and the adoption names the disk", arguments: [false, true])

@@ -26,6 +26,19 @@ extension DomainSettings {
         return filled
     }
 
+    /// Removes the disks and keys that have a mask, so that nobody takes the mask for the password. A command line loses only such words.
+    package func withoutLostSecrets() -> DomainSettings {
+        var rest: DomainSettings = self
+        rest.disks.removeAll { SecretValue($0).isLost }
+        rest.others.removeAll { SecretValue($0).isLost }
+        for field in Self.fields where SecretValue(setting(field)).isLost {
+            let words: [ArraySlice<UInt8>] = Array((self[keyPath: field.path] ?? "").utf8).split(separator: UInt8(ascii: " "))
+            let kept: [ArraySlice<UInt8>] = words.filter { $0.firstRange(of: DomainConfigurationText.secretMask.utf8) == nil }
+            rest[keyPath: field.path] = kept.map { String(decoding: $0, as: UTF8.self) }.joined(separator: " ")
+        }
+        return rest
+    }
+
     private typealias Field = (key: String, path: WritableKeyPath<DomainSettings, String?>)
 
     /// The keys with free text that are not among `others`.
