@@ -165,6 +165,7 @@ class Rule(MachineSet):
         FIXED_NAME,
         Field("kind", TEXT, "kind", required=True, requires_replace=True),
         Field("strength", TEXT, "strength"),
+        Field("scope", TEXT, "scope"),
         Field("machines", SET, "machines"),
         Field("tags", SET, "tags"),
     ]
@@ -178,7 +179,9 @@ class Rule(MachineSet):
 
     def change(self, document, new, planned):
         if new:
-            self.api.write("PATCH", self.target(document), self.request(document, new, {"machines", "tags"}))
+            # The pool narrows the scope of a rule that gets its first tag, unless the request names the scope.
+            kept = {"scope": "pool"} if "tags" in new and planned["scope"] == "pool" else {}
+            self.api.write("PATCH", self.target(document), self.request(document, new | kept, {"machines", "tags"}))
 
 
 class BackupPlan(MachineSet):

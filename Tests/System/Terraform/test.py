@@ -189,7 +189,7 @@ class Changes(Project):
             disk=dict(name="lab", size_mib=8),
             vm=dict(name="lab", memory_mib=64, disks_mib=[8], running=False, tags=dict(disk="is ${ovm_disk.it.id}")),
             network=dict(name="lab", kind="vlan", vlan=77, ranges=["10.7.0.0/24"], gateways=["10.7.0.1"], groups=group),
-            rule=dict(name="lab", kind="affinity", strength="soft", machines=["${ovm_vm.it.name}", "web01"]),
+            rule=dict(name="lab", kind="affinity", strength="soft", scope="pool", machines=["${ovm_vm.it.name}", "web01"]),
             backup_plan=dict(name="lab", groups=group, keep=dict(daily=3)))
         new = dict(
             group=dict(name="lab2", vcpu_limit=0),
@@ -206,6 +206,7 @@ class Changes(Project):
         self.apply((0, 6, 0), **{kind: first[kind] | new[kind] for kind in first})
 
         self.assertEqual((read("rule show lab")["machines"], read("network show lab")["groups"]), (["lab2"], ["lab2"]))
+        self.assertEqual(read("rule show lab")["scope"], "pool")
 
 
 class Data(Project):
