@@ -175,6 +175,7 @@ const RULE_COLUMNS = [
         isUnconfirmed && "weakened by the upgrade",
       ].filter(Boolean).join(", "),
   },
+  { title: "Set by", value: ({ author }) => author && `a ${author}` },
   { title: "Machines", value: ({ machines, tags }) => [...machines, ...tags].join(", ") },
 ];
 
@@ -183,6 +184,7 @@ function Rules({ view, canAct }) {
   const [isCreating, setIsCreating] = useState(false);
   const [edited, setEdited] = useState(/** @type {API.Rule | null} */ (null));
   const rules = view.list("rules");
+  const isManager = mayAct(useSession(), "manager");
   return html`
     <${Card}
       title="Rules"
@@ -198,7 +200,7 @@ function Rules({ view, canAct }) {
         items=${rules}
         columns=${RULE_COLUMNS}
         textOf=${({ name }) => name}
-        actions=${(rule) => canAct && html`
+        actions=${(rule) => canAct && (isManager || rule.author !== "manager") && html`
           <${IconButton} icon="edit" label=${`Change rule ${rule.name}`} onClick=${() => setEdited(rule)} />
           <${IconButton}
             icon="trash"
