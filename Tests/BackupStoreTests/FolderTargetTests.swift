@@ -25,6 +25,20 @@ struct FolderTargetTests {
         #expect(try scene.shell("ls target/keys | wc -l; ls store | grep -c work; true") == "1\n0")
     }
 
+    @Test("restic gets no more than eight threads, however many CPUs Domain-0 has")
+    func limitsThreads() async throws {
+        let other = try Scene()
+        let script = "#!/bin/sh\necho $GOMAXPROCS > \(other.folder)/threads\nexec \(Scene.restic) \"$@\""
+        try other.shell("cat > restic <<'END'\n\(script)\nEND\nchmod 755 restic")
+        let scene = try Scene { $0.restic = "\(other.folder)/restic" }
+
+        _ = try await scene.store.open(scene.target, mayCreate: false)
+
+        let threads = try other.shell("cat threads")
+        #expect((1...8).contains(Int(threads) ?? 0))
+        #expect([-1, 2, 128].map(Restic.threads(forProcessors:)) == [1, 2, 8])
+    }
+
     @Test("creations at the same time make one repository with one key")
     func createsOnce() async throws {
         let scene = try Scene()

@@ -33,6 +33,7 @@ struct Restic {
         var options = ["--compression", target.compresses ? "auto" : "off"]
         // GOGC: restic's memory is mostly its index, and Go would let it double.
         var variables = ["RESTIC_PASSWORD=\(target.key)", "TMPDIR=\(call.work.path)", "GOGC=50", "RESTIC_PROGRESS_FPS=0.02"]
+        variables.append("GOMAXPROCS=\(Self.threads(forProcessors: sysconf(Int32(_SC_NPROCESSORS_ONLN))))")
         variables.append("RESTIC_REPOSITORY=\(address.text)")
         var bucket: Bucket?
         switch address {
@@ -71,6 +72,9 @@ struct Restic {
         self.variables = variables
         keyChoice = KeyChoice(address: address.text, call)
     }
+
+    /// restic has buffers for each thread of Go, and Go makes one for each CPU. With 128 CPUs, they take more than 1 GiB.
+    static func threads(forProcessors count: Int) -> Int { min(max(count, 1), 8) }
 
     /// The lasting cache would hide damage at the target. This one ends with the call.
     var withEmptyCache: Restic {
