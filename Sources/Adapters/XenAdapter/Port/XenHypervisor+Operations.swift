@@ -123,6 +123,7 @@ extension XenHypervisor {
         do throws(XenRefusal) {
             plan = try XenDomainPlan(specification)
             try plan.maskFeatures(for: specification)
+            try GrantLimits.check(plan.platform)
             plan.serveDisplay(at: socket.path)
             try ReleasedStorage(specification.allowedDiskPaths).check(plan.disks)
         } catch {
