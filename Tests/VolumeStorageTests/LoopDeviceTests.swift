@@ -8,8 +8,8 @@ import Testing
 
 @testable import VolumeStorage
 
-/// The loop device of an attached disk, as Xen's script makes it.
-private final class AttachedDisk {
+/// A plain loop device, as an operator or the script of Xen makes it.
+final class AttachedDisk {
     let device: String
 
     init(_ path: String) throws { device = try Self.losetup("--find", "--show", path) }

@@ -50,6 +50,8 @@ final class StandInLVM: Sendable {
         #!/bin/bash
         here=${0%/*}
         [ ! -p "$here/gate" ] || read -r < "$here/gate"
+        # Each command ends with its settings.
+        [ "${*: -2:1}" != --config ] || set -- "${@:1:$#-2}"
         echo "$*" >> "$here/log"
         command=$1
         shift

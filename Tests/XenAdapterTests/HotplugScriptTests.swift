@@ -1,4 +1,5 @@
 import Foundation
+import ServerEnvironment
 import Testing
 import XenAdapter
 
@@ -11,6 +12,8 @@ struct HotplugScriptTests {
             xenstore-write() { true; }
             losetup() {
               [ "$1" != --detach ] || { echo "$2" >&3; return; }
+              # A device without the mark would be open to udev and LVM.
+              [[ $* == *" --sizelimit \(GuestBlockDevices.loopMark) "* ]] || return 1
               \(fault)
               echo /dev/loop-absent
             }

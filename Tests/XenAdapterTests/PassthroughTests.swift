@@ -212,6 +212,8 @@ struct PassthroughTests {
     func limitsLVM() throws {
         let tree = try DeviceTree()
         for name in ["lvm-pv-uuid-a", "wwn-1"] { try tree.write("dev/disk/by-id/\(name)", "") }
+        // This physical volume is inside the disk of a guest.
+        try FileManager.default.createSymbolicLink(atPath: "\(tree.root)/dev/disk/by-id/lvm-pv-uuid-b", withDestinationPath: "../../rbd0")
         #expect(PassedDisks.lvmOptions(root: tree.root).isEmpty)
 
         _ = try GuestDiskRules(root: tree.root).cover([tree.assigned()])

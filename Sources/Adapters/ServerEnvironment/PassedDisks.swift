@@ -8,7 +8,13 @@ package enum PassedDisks {
     /// - Parameter root: the folder that is used as `/`.
     package static func lvmOptions(root: String = "") -> [String] {
         guard SystemFile.exists(root + rulesPath) else { return [] }
-        let links = SystemFile.names(in: "\(root)/dev/disk/by-id", limit: 1 << 20).filter { $0.hasPrefix("lvm-pv-uuid-") }
+        let guests: GuestBlockDevices = GuestBlockDevices(root: root)
+        // With this option, LVM ignores its filters.
+        let links = SystemFile.names(in: "\(root)/dev/disk/by-id", limit: 1 << 20).filter { link in
+            guard link.hasPrefix("lvm-pv-uuid-") else { return false }
+            let device: Substring? = SystemFile.linkTarget("\(root)/dev/disk/by-id/\(link)")?.split(separator: "/").last
+            return device.map { !guests.contains(String($0)) } ?? true
+        }
         return ["--devices", links.map { "/dev/disk/by-id/\($0)" }.joined(separator: ",")]
     }
 }

@@ -63,8 +63,9 @@ static inline int ovm_free_loop_device(void) {
 }
 
 /* Puts a loop device on a file, with direct I/O where that works, until its last user closes it; loop(4). */
-static inline int ovm_attach_loop_device(int device, int file) {
-    struct loop_config config = {.fd = file, .block_size = 512, .info = {.lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO}};
+static inline int ovm_attach_loop_device(int device, int file, uint64_t limit) {
+    struct loop_config config = {
+        .fd = file, .block_size = 512, .info = {.lo_sizelimit = limit, .lo_flags = LO_FLAGS_AUTOCLEAR | LO_FLAGS_DIRECT_IO}};
     return ioctl(device, LOOP_CONFIGURE, &config);
 }
 

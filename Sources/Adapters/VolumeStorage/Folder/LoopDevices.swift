@@ -1,5 +1,6 @@
 import CLinuxFiles
 import Glibc
+import ServerEnvironment
 
 /// The loop devices through which virtual machines use the files of a repository.
 ///
@@ -30,7 +31,7 @@ enum LoopDevices {
             let descriptor = number < 0 ? -1 : open("/dev/loop\(number)", O_RDWR | O_CLOEXEC)
             guard descriptor >= 0 else { throw .system("open a loop device", errno) }
             let device = OpenFile(descriptor: descriptor, path: "/dev/loop\(number)")
-            if ovm_attach_loop_device(descriptor, file.descriptor) == 0 { return device }
+            if ovm_attach_loop_device(descriptor, file.descriptor, GuestBlockDevices.loopMark) == 0 { return device }
             code = errno
             withExtendedLifetime(device) {}
         }

@@ -56,7 +56,8 @@ struct LogicalVolumes: Sendable {
 
     private func output(_ arguments: [String], to action: String, _ stop: StopSign = StopSign()) throws(StorageStop) -> [UInt8] {
         var output: [UInt8] = []
-        let child = ChildProgram(path: program, arguments: arguments + PassedDisks.lvmOptions())
+        let settings: [String] = ["--config", "report/time_format=\"%s\" \(GuestGroupFilter().setting)"]
+        let child = ChildProgram(path: program, arguments: arguments + PassedDisks.lvmOptions() + settings)
         let end = try child.run(within: Self.time, stop) { (part) throws(StorageStop) in
             guard output.count + part.count <= Self.outputLimit else {
                 throw .other("Volume group \(group) has more logical volumes than ovm can handle. Delete unused ones, then try again.")
@@ -112,7 +113,7 @@ struct LogicalVolumes: Sendable {
         let bytes = try output(
             [
                 "lvs", "--reportformat", "json", "--units", "b", "--nosuffix", "--binary", "--select", "vg_name=\(group)", "--options",
-                "lv_name,lv_size,data_percent,lv_tags,lv_time,pool_lv,zero", "--config", "report/time_format=\"%s\"",
+                "lv_name,lv_size,data_percent,lv_tags,lv_time,pool_lv,zero",
             ], to: "list the volumes of \(group)")
         guard let report = SmallDocument.decode(Report.self, bytes) else {
             throw .other("The output of `lvm lvs` cannot be read. Install LVM 2.03 or later on all servers.")

@@ -1,3 +1,5 @@
+import ServerEnvironment
+
 /// The script with which libxl attaches raw disks, instead of Xen's script `block`.
 ///
 /// It puts a loop device with direct I/O on a file, and a device-mapper device `ovm.disk.DOMAIN.DEVICE` on that, or on a block device. So
@@ -64,9 +66,11 @@ package enum HotplugScript {
         # Prints a loop device or an error, and waits for the script's end. It has its own process, because libxl kills a late script.
         lend_loop() {
           trap "" PIPE
+          # By this limit, udev and LVM know the disk of a guest.
+          local options="$access --find --show --sizelimit \#(GuestBlockDevices.loopMark)"
           # A file system in memory has no direct I/O.
-          loop=$(losetup $access --find --show --sector-size 512 --direct-io=on "$path" 2>/dev/null) \
-            || loop=$(losetup $access --find --show "$path" 2>&1)
+          loop=$(losetup $options --sector-size 512 --direct-io=on "$path" 2>/dev/null) \
+            || loop=$(losetup $options "$path" 2>&1)
           echo "$loop"
           read -r _
           # The kernel removes a loop device that is in use when its last user has gone.
