@@ -9,7 +9,9 @@ import ServerEnvironment
 /// A healthy Xen server in a temporary folder.
 final class FakeServer {
     let root = "/tmp/ovm-\(UUID().uuidString.prefix(8))"
-    var server = ThisServer { .running(version: "4.20.1", commandLine: "placeholder dom0_mem=2G,max:2G") }
+    static let options = "placeholder dom0_mem=2G,max:2G ucode=scan gnttab_max_frames=256 gnttab_max_maptrack_frames=8192"
+
+    var server = ThisServer { .running(version: "4.20.1", commandLine: FakeServer.options) }
     var hypervisor = HypervisorKind.xen
     var calls = BoundedCalls()
 

@@ -4,6 +4,8 @@ package import ServerEnvironment
 
 /// The checks that `ovm doctor`, bootstrap, join and the agent share. These are all checks but that of the ports.
 package struct ServerChecks: Sendable {
+    private static let needingXen: [ServerCheck] = [.xen, .domain0Memory, .bootOptions, .firmware, .consoleLogs, .shutdown, .leaseHolder]
+
     let hypervisor: HypervisorKind
     private let directory: DataDirectory
     private let server: ThisServer
@@ -36,7 +38,7 @@ package struct ServerChecks: Sendable {
             } else if hypervisor == .xen, !server.isRoot, ![.bridge, .clock, .storage].contains(check) {
                 results.append(.skipped(check, "The check needs root. Run `sudo ovm doctor`."))
             } else {
-                if xen == nil, [.xen, .domain0Memory, .consoleLogs, .shutdown, .leaseHolder].contains(check) { xen = await host.askXen() }
+                if xen == nil, Self.needingXen.contains(check) { xen = await host.askXen() }
                 results += await run(check, xen, repositories)
             }
         }
@@ -48,6 +50,9 @@ package struct ServerChecks: Sendable {
         case (.xen, .running(let version, _)): return [.passed(.xen, "Xen \(version) answers.")]
         case (.xen, .unavailable(let cause, let fix)): return [.failed(.xenUnavailable, cause, fix: fix)]
         case (.domain0Memory, .running(_, let commandLine)): return [HostChecks.domain0Memory(commandLine)]
+        case (.bootOptions, .running(_, let commandLine)): return [BootChecks(root: server.root, xenCommandLine: commandLine).options()]
+        case (.firmware, .running(_, let commandLine)): return [BootChecks(root: server.root, xenCommandLine: commandLine).firmware()]
+        case (.guestDisks, _): return [GuestDiskCheck.run(root: server.root)]
         case (.consoleLogs, .running): return [await host.consoleLogs()]
         case (.shutdown, .running) where !directory.isFounded: return [.skipped(.shutdown, "The server is in no pool yet.")]
         case (.shutdown, .running): return [await host.shutdown()]
@@ -62,7 +67,8 @@ package struct ServerChecks: Sendable {
             let own = await storage.dataDirectory(directory.path)
             guard let repositories, hypervisor != .witness else { return [own] }
             return [own] + (await storage.repositories(repositories))
-        case (.xen, nil), (.domain0Memory, _), (.consoleLogs, _), (.shutdown, _), (.leaseHolder, _), (.ports, _):
+        case (.xen, nil), (.domain0Memory, _), (.bootOptions, _), (.firmware, _), (.consoleLogs, _), (.shutdown, _), (.leaseHolder, _),
+            (.ports, _):
             return [.skipped(check, "The check needs Xen.")]
         }
     }

@@ -14,9 +14,9 @@ struct DoctorCommand: AsyncParsableCommand {
         commandName: "doctor",
         abstract: "Check this server, and show how to fix each fault.",
         discussion: """
-            The command tries Xen, Domain-0's memory, the bridge, DHCP, the clock, the ports, the import sandbox, the storage, the \
-            console logs and the orderly shutdown of guests. It changes nothing. Run it as root on the server, \
-            before or after the server is in a pool.
+            The command tries Xen, Domain-0's memory, the boot options, the firmware, the bridge, DHCP, the clock, the ports, the import \
+            sandbox, the storage, the console logs and the orderly shutdown of guests. It also checks that Domain-0 uses nothing inside \
+            the disks of guests. It changes nothing. Run it as root on the server, before or after the server is in a pool.
 
             The agent runs the checks too, and `ovm pool status` shows those that fail. This command also shows a check that fails only \
             in the agent.

@@ -2,6 +2,9 @@
 package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
     case xen
     case domain0Memory = "dom0-memory"
+    case bootOptions = "boot-options"
+    case firmware
+    case guestDisks = "guest-disks"
     case bridge
     case dhcp
     case clock
@@ -18,6 +21,10 @@ package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
 package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case xenUnavailable = "xen-unavailable"
     case domain0MemoryNotFixed = "dom0-memory-not-fixed"
+    case bootOptionsMissing = "boot-options-missing"
+    case firmwareMissing = "firmware-missing"
+    case guestDisksExposed = "guest-disks-exposed"
+    case guestDiskInUse = "guest-disk-in-use"
     case noBridge = "no-bridge"
     case bridgeDown = "bridge-down"
     case bridgeWithoutPort = "bridge-without-port"
@@ -43,6 +50,9 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .xenUnavailable: .xen
         case .domain0MemoryNotFixed: .domain0Memory
+        case .bootOptionsMissing: .bootOptions
+        case .firmwareMissing: .firmware
+        case .guestDisksExposed, .guestDiskInUse: .guestDisks
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .dhcpFails: .dhcp
         case .clockNotSynchronised, .clockWrong, .clockUnreadable: .clock
@@ -61,6 +71,11 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .xenUnavailable: "Xen does not answer."
         case .domain0MemoryNotFixed: "The memory of Domain-0 is not fixed, so little memory is left for virtual machines."
+        case .bootOptionsMissing:
+            "The server runs without some boot options of ovm. Large or busy guests can then fail, or reset the server."
+        case .firmwareMissing: "The microcode of the CPUs or the firmware of a network card is missing."
+        case .guestDisksExposed: "udev reads the disks of guests, so Domain-0 can activate their volume groups and RAID arrays."
+        case .guestDiskInUse: "Domain-0 has activated a volume or an array inside the disk of a guest. That can destroy the guest's data."
         case .noBridge: "The server has no bridge, so its virtual machines can have no network."
         case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
         case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
@@ -94,6 +109,18 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Run `update-grub`, and reboot. Without the package ovm, first add dom0_mem=4G,max:4G to GRUB_CMDLINE_XEN_DEFAULT in \
             /etc/default/grub.
             """
+        case .bootOptionsMissing:
+            """
+            Run `update-grub`, and reboot. If the fault stays, compare your options with "Boot options" in \
+            /usr/share/doc/ovm/docs/how-to/server-settings.md.
+            """
+        case .firmwareMissing: "Run `ovm doctor` on the server. It names the package to install."
+        case .guestDisksExposed:
+            """
+            Run `apt-get install --reinstall ovm`. If /etc/udev/rules.d has a file 55-ovm.rules, delete it first, because it replaces that of \
+            the package.
+            """
+        case .guestDiskInUse: "Reboot the server soon, with `ovm pool reboot SERVER`. Until then, do not use these volumes in Domain-0."
         case .noBridge:
             """
             Run `/usr/lib/ovm/make-bridge CARD` with the name of the network card, and reboot. See "Make a bridge" in \
