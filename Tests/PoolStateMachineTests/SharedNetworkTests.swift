@@ -244,6 +244,28 @@ import Testing
         #expect(isTied == (format == 2))
     }
 
+    @Test("a running guest that users get keeps only the address that it has", arguments: [true, false])
+    mutating func tiesRunningGuest(isByGroup: Bool) throws {
+        try create("a", in: "xenbr0", by: PoolScene.root)
+        try pool.scene.start(try machine("a").id)
+        let running = try machine("a")
+        let server = try #require(running.placement?.server)
+        let mac = try #require(running.requirements.interfaces[0].address)
+        let address = try #require(IPAddress("192.0.2.77"))
+        let port = PortObservation(address: mac, isFiltered: true, seen: [address])
+        let report = PoolCommand.network(.report(server: server, [port], restoredFilters: 0))
+        pool.scene.apply(report, by: .server(server))
+        let owner: AccountReference? = isByGroup ? nil : .named("sara")
+        let group: GroupReference? = isByGroup ? .numbered(pool.shop) : nil
+
+        pool.scene.apply(.machine(.numbered(running.id), .assign(owner: owner, group: group)))
+        pool.scene.apply(report, by: .server(server))
+
+        let given = try machine("a")
+        #expect(given.requirements.interfaces[0].settings.needsLease)
+        #expect(given.port(mac).leased == [HeldAddress(address, in: "xenbr0")])
+    }
+
     @Test("the result of a restore names an interface that did not need a lease before")
     mutating func reportsLease() throws {
         try create("a", in: "xenbr0") { $0.isRestored = true }

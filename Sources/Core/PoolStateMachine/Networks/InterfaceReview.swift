@@ -83,10 +83,17 @@ struct InterfaceReview {
         return result
     }
 
-    /// Returns the interfaces of a machine that users are getting.
-    func interfacesForUsers() -> [InterfaceRequirement] {
-        var result: [InterfaceRequirement] = machine.requirements.interfaces
-        for index in result.indices where needsLease(result[index]) { result[index].settings.needsLease = true }
+    /// Returns a machine that users are getting. No user has chosen the addresses that its guest has now, so they count as its leases.
+    func machineForUsers() -> VirtualMachine {
+        var result: VirtualMachine = machine
+        for (index, interface) in machine.requirements.interfaces.enumerated() where needsLease(interface) {
+            result.requirements.interfaces[index].settings.needsLease = true
+            guard !interface.settings.needsLease, let device = state.networks[interface.bridge]?.device,
+                let port = machine.ports.firstIndex(where: { $0.address == interface.address })
+            else { continue }
+            let used: [IPAddress] = machine.ports[port].seen.filter { $0.version == .v4 }
+            result.ports[port].leased = used.map { HeldAddress($0, in: device) }
+        }
         return result
     }
 

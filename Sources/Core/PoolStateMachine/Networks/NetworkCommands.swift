@@ -68,10 +68,12 @@ enum NetworkCommands {
 
     /// A report gives a machine no new version. Otherwise a guest could make each conditional change of its machine fail.
     private static func take(_ ports: [PortObservation], restored: Int, of server: ServerID, _ state: inout PoolState) {
-        for port in ports {
+        for var port in ports {
             guard var machine = state.machines.withAddress(port.address).first.flatMap({ state.machines[$0] }),
                 machine.placement?.server == server
             else { continue }
+            // The report may be older than the leases of a machine that users have just got. Format 1 has no leases.
+            if port.leased.isEmpty { port.leased = machine.port(port.address).leased }
             let others = machine.ports.filter { $0.address != port.address }
             let known = machine.requirements.interfaces.compactMap(\.address)
             machine.ports = known.compactMap { address in (others + [port]).first { $0.address == address } }
