@@ -6,28 +6,9 @@ import Testing
 
 @Suite(.needsRoot)
 struct DeviceTests {
-    /// Two servers whose bridges `lan` are joined. The second has the addresses 10.0.0.2 and fd00::2.
-    private func pair() async throws -> [Scene] {
-        let scenes = [try await Scene(), try await Scene()]
-        try await scenes[0].run("ip link add eth0 type veth peer name eth0 netns \(scenes[1].path)")
-        try await scenes[1].run("ip address flush dev lan; ip address add 10.0.0.2/24 dev lan")
-        for (number, scene) in zip(1..., scenes) {
-            try await scene.run("ip link set lan address 02:00:00:00:01:0\(number); ip link set eth0 master lan up")
-            try await scene.run("ip address add fd00::\(number)/64 dev lan nodad")
-            for peer in ["10.0.0.", "fd00::"] {
-                try await scene.run("ip neighbour add \(peer)\(3 - number) lladdr 02:00:00:00:01:0\(3 - number) dev lan")
-            }
-        }
-        for scene in scenes {
-            try await scene.awaitForwarding("eth0")
-            try await scene.run("until ip link show lan | grep -q 'state UP'; do :; done")
-        }
-        return scenes
-    }
-
     @Test("the pool's address is found by a neighbour, is no source, and spares a foreign address", arguments: ["10.0.0.", "fd00::"])
     func holdsAddress(start: String) async throws {
-        let scenes = try await pair()
+        let scenes = try await Scene.pair()
         let length = start == "fd00::" ? 64 : 24
         let address = try #require(PoolAddress("\(start)3/\(length)"))
         let foreign = try #require(PoolAddress("\(start)1/\(length)"))
@@ -51,7 +32,7 @@ struct DeviceTests {
 
     @Test("a private network joins the guests of two servers, and does not lead to Domain-0", arguments: ["10.0.0.", "fd00::"])
     func joinsServers(prefix: String) async throws {
-        let scenes = try await pair()
+        let scenes = try await Scene.pair()
         var (shop, ports) = (try network(7, .private), [Tap]())
         shop.mtu = 1_430
         let plans = [1, 2].map { plan([shop], own: "\(prefix)\($0)", peers: ["\(prefix)\(3 - $0)"]) }
@@ -166,7 +147,7 @@ struct DeviceTests {
 
     @Test("a probe finds a small MTU on the way", arguments: [1_500, 1_400])
     func probes(mtu: Int) async throws {
-        let scenes = try await pair()
+        let scenes = try await Scene.pair()
         try await scenes[1].run("ip link set eth0 mtu \(mtu)")
         let (lan, probe) = (try network(1, .bridge(#require(NetworkName("lan")))), NetworkProbe(check: 5, of: ServerID(1)))
 
@@ -179,7 +160,7 @@ struct DeviceTests {
 
     @Test("an announcement moves the address of a silent guest on both servers")
     func announces() async throws {
-        let scenes = try await pair()
+        let scenes = try await Scene.pair()
         let (former, lan) = (try await scenes[1].wire(), try network(1, .bridge(#require(NetworkName("lan")))))
         former.send(Frames().arp("10.0.0.11"))
         #expect(try await scenes[0].agent().heard([guest(1).address], in: lan) == [guest(1).address])
@@ -194,5 +175,5 @@ struct DeviceTests {
 
 extension NetworkState {
     /// The first sentence of a failure.
-    fileprivate var cause: String? { if case .failed(let cause) = self { String(cause.prefix { $0 != "." }) } else { nil } }
+    var cause: String? { if case .failed(let cause) = self { String(cause.prefix { $0 != "." }) } else { nil } }
 }

@@ -41,12 +41,33 @@ final class Scene: Sendable {
         _ = ProgramStart(path: "/bin/rm", arguments: ["-r", folder]).run()
     }
 
+    /// Two servers whose bridges `lan` are joined. The second has the addresses 10.0.0.2 and fd00::2.
+    static func pair() async throws -> [Scene] {
+        let scenes = [try await Scene(), try await Scene()]
+        try await scenes[0].run("ip link add eth0 type veth peer name eth0 netns \(scenes[1].path)")
+        try await scenes[1].run("ip address flush dev lan; ip address add 10.0.0.2/24 dev lan")
+        for (number, scene) in zip(1..., scenes) {
+            try await scene.run("ip link set lan address 02:00:00:00:01:0\(number); ip link set eth0 master lan up")
+            try await scene.run("ip address add fd00::\(number)/64 dev lan nodad")
+            for peer in ["10.0.0.", "fd00::"] {
+                try await scene.run("ip neighbour add \(peer)\(3 - number) lladdr 02:00:00:00:01:0\(3 - number) dev lan")
+            }
+        }
+        for scene in scenes {
+            try await scene.awaitForwarding("eth0")
+            try await scene.run("until ip link show lan | grep -q 'state UP'; do :; done")
+        }
+        return scenes
+    }
+
     /// Each call stands for a new start of the agent.
     func agent(grace: Duration = .seconds(600), deviceModelUsers: ClosedRange<UInt32>? = nil) -> LinuxNetworks {
         var paths = LinuxNetworks.Paths()
         paths.script = "\(folder)/hook"
         paths.rules = "\(folder)/rules"
         paths.dhcp = "\(folder)/dhcp"
+        paths.tunnelKey = "\(folder)/tunnel.key"
+        paths.tunnelFault = "\(folder)/silent"
         paths.bridgeScript = "\(folder)/vif-bridge"
         paths.programs.insert(folder, at: 0)
         return LinuxNetworks(paths: paths, deviceModelUsers: deviceModelUsers, grace: grace, readingPause: .zero) { self.enter() }
@@ -95,6 +116,48 @@ final class Scene: Sendable {
             })
     }
 
+    /// Receives all frames that one device sends or receives.
+    func capture(on device: String) async throws -> Tap {
+        let descriptor = await inside { () -> Int32 in
+            let descriptor = socket(AF_PACKET, Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
+            // A `sockaddr_ll` with ETH_P_ALL.
+            var target: [UInt8] = NetlinkBytes.of(UInt16(AF_PACKET)) + [0, 3]
+            target += NetlinkBytes.of(if_nametoindex(device)) + [UInt8](repeating: 0, count: 12)
+            let status = target.withUnsafeBytes { bind(descriptor, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), 20) }
+            return status == 0 ? descriptor : -1
+        }
+        try #require(descriptor >= 0)
+        return Tap(descriptor)
+    }
+
+    /// Lets `ip` make the device of WireGuard with wireguard-go, because not each kernel has the module. That program ends with the folder.
+    /// `wg` records its arguments.
+    func useWireGuardOfUserSpace() async throws {
+        let standIns = [
+            "apart": """
+            mkdir -p /run/wireguard \(folder)/sockets
+            exec unshare --mount sh -ec 'mount --bind \(folder)/sockets /run/wireguard; exec "$@"' sh "$@"
+            """,
+            "wg": "echo $* >> \(folder)/wg-calls; exec \(folder)/apart /usr/bin/wg $*",
+            "ip": """
+            [ "$1" = -batch ] || exec /bin/ip "$@"
+            commands=$(cat)
+            case $commands in
+              'link add name ovmwg '*' type wireguard')
+                [ ! -e \(folder)/no-module ] || { echo 'Error: Unknown device type.' >&2; exit 2; }
+                while [ -e \(folder)/sockets/ovmwg.sock ]; do :; done
+                \(folder)/apart /usr/bin/wireguard-go ovmwg < /dev/null > /dev/null 2>&1 || exit 1
+                commands=${commands% type wireguard}
+                commands="link set dev ${commands#link add name }" ;;
+            esac
+            echo "$commands" | /bin/ip -batch -
+            """,
+        ]
+        for (name, text) in standIns {
+            try WholeFile.write("#!/bin/sh\nPATH=/usr/bin:/bin\n\(text)\n", to: "\(folder)/\(name)", mode: 0o700)
+        }
+    }
+
     private static func backend(_ name: String) -> String {
         "backend/vif/" + name.dropFirst(3).prefix { $0 != "-" }.split(separator: ".").joined(separator: "/")
     }
@@ -141,6 +204,16 @@ final class Tap: Sendable {
         var (found, buffer) = ([[UInt8]](), [UInt8](repeating: 0, count: 10_000))
         while case let count = read(descriptor, &buffer, 10_000), count > 0 { found.append(Array(buffer[..<count])) }
         return found
+    }
+
+    /// Like `reaches`, for a way through a process. It repeats the frame until that arrives, at most for a minute.
+    func eventuallyReaches(_ other: Tap, with frame: [UInt8]) -> Bool {
+        for _ in 0..<120 {
+            send(frame)
+            var waiting = pollfd(fd: other.descriptor, events: Int16(POLLIN), revents: 0)
+            while poll(&waiting, 1, 500) > 0 { if other.frames().contains(frame) { return true } }
+        }
+        return false
     }
 
     func reaches(_ other: Tap, with frame: [UInt8]) -> Bool {

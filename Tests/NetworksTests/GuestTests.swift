@@ -25,6 +25,7 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
     func keep(_ plan: NetworkPlan) -> [NetworkState] {
         plan.networks.map { network in failure.map { .failed(cause: $0) } ?? .ready(bridge: network.device, cards: ["eth0"], isNew: false) }
     }
+    func tunnelKey() -> [UInt8]? { [UInt8](repeating: 7, count: NetworkLimits.tunnelKeyBytes) }
     func prepare(_ ports: [PortFilter]) { filters.withLock { $0 += ports } }
     func watch(_ ports: [PortFilter]) -> PortSurvey { PortSurvey() }
     func announce(_ ports: [PortFilter]) {}
@@ -128,6 +129,7 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
         let filter = try #require(server.filters.withLock { $0.first })
         #expect(result == .done && call.filters == 2 && facts.bridges.map(\.name) == ["shop", "xenbr0"])
         #expect(facts.ownBridges == ["xenbr0"])
+        #expect(facts.tunnelKey == server.tunnelKey())
         #expect(
             settings.interfaces.map { [$0.bridge, $0.script, $0.vlan] } == [
                 ["ovmbr1", "/hook", nil], ["xenbr0", "/hook", nil], ["ovmbr1", "own", nil],

@@ -107,6 +107,7 @@ import WireFormat
         parts.accounts[0].keys = ["a"]
         let bridge = NetworkBridge(name: "gone", cards: [], isNetwork: true)
         parts.servers[0].facts = WireSamples.facts.offering([bridge], except: [NetworkFault(network: name, cause: "No.")])
+        parts.servers[0].facts?.tunnelKey = [UInt8](1...32)
         let state = try PoolState(restoring: parts)
 
         #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state)).parts == state.parts)

@@ -3,7 +3,7 @@ package import PoolModel
 import Synchronization
 import SystemBasics
 
-/// The networks of a server, made of Linux bridges, VLAN and VXLAN devices, and nftables.
+/// The networks of a server, made of Linux bridges, VLAN, VXLAN and WireGuard devices, and nftables.
 package final class LinuxNetworks: NetworkPort {
     /// No path may contain a single quote.
     package struct Paths: Sendable {
@@ -11,18 +11,25 @@ package final class LinuxNetworks: NetworkPort {
         package var script = "/var/lib/xen/ovm-vif"
         package var rules = "/run/xen/ovm-ports"
         package var dhcp = DHCPFiles.folder
+        package var tunnelKey: String = "/var/lib/ovm/tunnel.key"
+        package var tunnelFault: String = TunnelPlan.faultFile
         package var bridgeScript = "/etc/xen/scripts/vif-bridge"
-        /// The folders with `ip`, `nft` and the programs of xenstore.
+        /// The folders with `ip`, `nft`, `wg` and the programs of xenstore.
         package var programs = ["/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin"]
 
         package init() {}
+    }
+
+    private struct Tunnels: Sendable {
+        var resolver: PeerResolver
+        var wireGuard: WireGuardDevice
     }
 
     private let paths: Paths
     private let barrier: DeviceModelBarrier?
     private let enterThread: @Sendable () -> Void
     // Each duty has its own lock, so the start of a machine waits neither for DNS nor for xenstore.
-    private let resolver: Mutex<PeerResolver>
+    private let tunnels: Mutex<Tunnels>
     private let filters: Mutex<PortFilters>
     private let observer: Mutex<PortObserver>
     private let dhcp: Mutex<DHCPServices>
@@ -31,7 +38,7 @@ package final class LinuxNetworks: NetworkPort {
     ///   - deviceModelUsers: the users that may open no connection. Nil on a server without Xen.
     ///   - grace: how long a stored filter stays although no list has it.
     ///   - readingPause: the time between two readings of the addresses and counters of the ports. A dnsmasq counts as
-    ///     hanging if a request waits for it twice as long.
+    ///     hanging if a request waits for it twice as long. The handshakes of the tunnels are read after four such pauses.
     ///   - enterThread: runs first on each thread. A test enters its network namespace there.
     package init(
         paths: Paths = Paths(), deviceModelUsers: ClosedRange<UInt32>? = nil, grace: Duration = .seconds(600),
@@ -40,7 +47,8 @@ package final class LinuxNetworks: NetworkPort {
         self.paths = paths
         barrier = deviceModelUsers.map { DeviceModelBarrier(users: $0) }
         self.enterThread = enterThread
-        resolver = Mutex(PeerResolver(programs: Programs(folders: paths.programs)))
+        let resolver: PeerResolver = PeerResolver(programs: Programs(folders: paths.programs))
+        tunnels = Mutex(Tunnels(resolver: resolver, wireGuard: WireGuardDevice(paths: paths, pause: readingPause * 4)))
         filters = Mutex(PortFilters(paths: paths, grace: grace))
         observer = Mutex(PortObserver(programs: Programs(folders: paths.programs), pause: readingPause))
         dhcp = Mutex(DHCPServices(paths: paths, queuePause: readingPause * 2))
@@ -52,12 +60,20 @@ package final class LinuxNetworks: NetworkPort {
     package func keep(_ plan: NetworkPlan) async -> [NetworkState] {
         do {
             return try await onThread { () throws(NetworkError) in
-                try self.resolver.withLock { (resolver) throws(NetworkError) in
+                try self.tunnels.withLock { (tunnels) throws(NetworkError) in
                     var devices = try NetworkDevices(programs: self.programs)
-                    return try devices.keep(plan, resolver: &resolver)
+                    return try devices.keep(plan, resolver: &tunnels.resolver, wireGuard: &tunnels.wireGuard)
                 }
             }
         } catch { return plan.networks.map { _ in .failed(cause: error.message) } }
+    }
+
+    package func tunnelKey() async -> [UInt8]? {
+        do {
+            return try await onThread { () throws(NetworkError) -> [UInt8] in
+                try self.tunnels.withLock { (tunnels) throws(NetworkError) in try tunnels.wireGuard.publicKey() }
+            }
+        } catch { return nil }
     }
 
     package func prepare(_ ports: [PortFilter]) async throws(NetworkError) {

@@ -11,6 +11,8 @@ struct NetworkDevices {
     private let tables: TableReader
     private var links: Links
     private var underlay = Underlay()
+    /// The ends of the tunnels, or the reason why the tunnels must stay as they are.
+    private var ends: Result<TunnelEnds, NetworkError> = .success(TunnelEnds(plain: Underlay()))
     /// The network that has a tag on a card.
     private var tags: [[Int]: NetworkName] = [:]
 
@@ -20,17 +22,57 @@ struct NetworkDevices {
         links = try reader.links()
     }
 
-    mutating func keep(_ plan: NetworkPlan, resolver: inout PeerResolver) throws(NetworkError) -> [NetworkState] {
+    mutating func keep(_ plan: NetworkPlan, resolver: inout PeerResolver, wireGuard: inout WireGuardDevice) throws(NetworkError)
+        -> [NetworkState]
+    {
         // A leftover can hold the tag that a new network needs. A failure here must not stop the networks, and the next pass retries.
         do { try deleteLeftovers(plan) } catch { links = try reader.links() }
         let identifiers = plan.networks.filter { $0.kind == .private && Self.identifiers.contains($0.id.number) }.map { Int($0.id.number) }
         do {
             if !identifiers.isEmpty { underlay = try resolver.underlay(of: plan, links: links, reader: reader) }
-            try guardTunnels(Set(identifiers))
         } catch { underlay.fault = error.message }
+        ends = underlay.fault.map { .failure(NetworkError($0)) } ?? .success(TunnelEnds(plain: underlay))
+        do {
+            if let encryption = plan.encryption, !identifiers.isEmpty {
+                ends = .success(TunnelEnds(encrypted: encryption))
+                try encrypt(encryption, with: &wireGuard)
+            } else {
+                wireGuard.forgetPeers()
+                try delete([WireGuardDevice.name])
+            }
+        } catch { ends = .failure(error) }
+        do { try guardTunnels(Set(identifiers), isEncrypted: plan.encryption != nil) } catch { ends = .failure(error) }
         return plan.networks.map { network in
             do throws(NetworkError) { return try keep(network) } catch { return .failed(cause: error.message) }
         }
+    }
+
+    /// Makes or repairs the device of WireGuard. The plain tunnels go first, so a failure leaves none of them.
+    private mutating func encrypt(_ plan: TunnelPlan, with wireGuard: inout WireGuardDevice) throws(NetworkError) {
+        let name: String = WireGuardDevice.name
+        let own: IPAddress = WireGuardDevice.address(of: plan.own)
+        try delete(links.all.filter { $0.kind == "vxlan" && $0.local != own }.map(\.name))
+        if links[name] == nil { try change(["link add name \(name) group \(Link.ownGroup) type wireguard"]) }
+        guard let device = links[name], device.isOwn else { throw Self.error(ofForeign: name) }
+        // The kernel reaches its own addresses through `lo`.
+        let hasAddress: Bool = leads(to: own, through: "lo")
+        let hasRoute: Bool = leads(to: WireGuardDevice.subnet, through: name)
+        try wireGuard.keep(plan, at: device, addresses: underlay.addresses)
+        guard !hasAddress || !hasRoute || !device.isUp || device.mtu != WireGuardDevice.mtu else { return }
+        Self.disableIPv6(on: name)
+        try change([
+            "address flush dev \(name)", "address add \(own)/\(WireGuardDevice.prefixLength) dev \(name) scope link",
+            "link set dev \(name) mtu \(WireGuardDevice.mtu) up",
+        ])
+    }
+
+    private func leads(to address: IPAddress, through name: String) -> Bool {
+        // A route that discards the address causes an error.
+        do { return try reader.device(to: address, from: nil) == links[name]?.index } catch { return false }
+    }
+
+    private static func error(ofForeign name: String) -> NetworkError {
+        NetworkError("The server has a device \(name) that the agent has not made. Rename or delete that device.")
     }
 
     private static func trunk(of network: Network) -> String {
@@ -48,7 +90,7 @@ struct NetworkDevices {
             throw NetworkError("The number of the network is too large for its devices. Report this as a bug in ovm.")
         }
         if let name = [network.device, Self.trunk(of: network)].first(where: { links[$0]?.isOwn == false }) {
-            throw NetworkError("The server has a device \(name) that the agent has not made. Rename or delete that device.")
+            throw Self.error(ofForeign: name)
         }
         // Guests on the bridge need the barrier also while the network fails.
         if let bridge = links[network.device] { try bar(bridge.name, isForced: false) }
@@ -82,19 +124,18 @@ struct NetworkDevices {
     }
 
     private mutating func keepPrivate(_ network: Network, mtu: Int) throws(NetworkError) -> NetworkState {
-        if let fault = underlay.fault { throw NetworkError(fault) }
+        let ends: TunnelEnds = try self.ends.get()
         let name = Self.trunk(of: network)
         if let old = links[name] {
             // The source address decides the IP version of a tunnel. The kernel does not report `::`, so the peers show the version then.
             let peers = try destinations(of: old)
             let version = (old.local ?? peers.first)?.version
-            let isSameVersion = underlay.peers.isEmpty || version == underlay.version
-            if old.kind != "vxlan" || old.tag != network.id.number || old.local != underlay.local || !isSameVersion { try delete([name]) }
+            let isSameVersion = ends.peers.isEmpty || version == ends.version
+            if old.kind != "vxlan" || old.tag != network.id.number || old.local != ends.local || !isSameVersion { try delete([name]) }
         }
-        let local = underlay.local ?? IPAddress(underlay.version, 0)
-        let source = underlay.local == nil && underlay.version == .v4 ? "" : " local \(local)"
-        try build(network, mtu: mtu, lower: "", type: "vxlan id \(network.id.number) dstport \(Underlay.port)\(source)")
-        if let trunk = links[name] { try updatePeers(of: trunk) }
+        try build(network, mtu: mtu, lower: "", type: "vxlan id \(network.id.number) dstport \(Underlay.port)\(ends.options)")
+        if let trunk = links[name] { try updatePeers(of: trunk, to: ends.peers) }
+        if let fault = underlay.fault { throw NetworkError(fault) }
         if let peer = underlay.unreachable {
             throw NetworkError("The server has no route from its peer address to \(peer). Check the server's addresses and routes.")
         }
@@ -111,11 +152,11 @@ struct NetworkDevices {
         try reader.entries(of: trunk).filter { $0.address == 0 }.compactMap(\.destination)
     }
 
-    private func updatePeers(of trunk: Link) throws(NetworkError) {
+    private func updatePeers(of trunk: Link, to peers: [IPAddress]) throws(NetworkError) {
         let present = try destinations(of: trunk)
         let commands =
-            underlay.peers.filter { !present.contains($0) }.map { ("append", $0) }
-            + present.filter { !underlay.peers.contains($0) }.map { ("del", $0) }
+            peers.filter { !present.contains($0) }.map { ("append", $0) }
+            + present.filter { !peers.contains($0) }.map { ("del", $0) }
         try programs.batch("bridge", commands.map { "fdb \($0) 00:00:00:00:00:00 dev \(trunk.name) dst \($1)" })
     }
 
@@ -159,7 +200,7 @@ struct NetworkDevices {
         }
     }
 
-    private func guardTunnels(_ identifiers: Set<Int>) throws(NetworkError) {
+    private func guardTunnels(_ identifiers: Set<Int>, isEncrypted: Bool) throws(NetworkError) {
         let tunnels = links.all.filter { $0.isOwn && $0.kind == "vxlan" }
         guard !identifiers.isEmpty || !tunnels.isEmpty else {
             if try tables.tables(.inet).contains(Underlay.table) { try programs.load(Underlay.removal) }
@@ -167,8 +208,11 @@ struct NetworkDevices {
         }
         var members = underlay.members
         if underlay.fault != nil { for tunnel in tunnels { members.formUnion(try destinations(of: tunnel)) } }
-        let rules = Underlay.rules(identifiers: identifiers.union(tunnels.map(\.tag)), members: members)
-        for family in [TableReader.Family.inet, .bridge] {
+        let all: Set<Int> = identifiers.union(tunnels.map(\.tag))
+        let rules: StampedRules =
+            isEncrypted ? Underlay.encryptedRules(identifiers: all) : Underlay.rules(identifiers: all, members: members)
+        let families: [TableReader.Family] = isEncrypted ? [.inet] : [.inet, .bridge]
+        for family in families {
             if try tables.stamp(family, table: Underlay.table, chain: "guard") != rules.stamp { return try programs.load(rules.text) }
         }
     }
@@ -176,7 +220,7 @@ struct NetworkDevices {
     /// A bridge with guests stays, but its trunk goes: the agent takes back a VLAN device that has cut the server off.
     private mutating func deleteLeftovers(_ plan: NetworkPlan) throws(NetworkError) {
         let wanted = Set(plan.networks.flatMap { if case .bridge = $0.kind { [$0.device] } else { [$0.device, Self.trunk(of: $0)] } })
-        let unwanted = links.all.filter { $0.isOwn && !$0.isOfDHCP && !wanted.contains($0.name) }
+        let unwanted = links.all.filter { $0.isOwn && !$0.isOfDHCP && $0.name != WireGuardDevice.name && !wanted.contains($0.name) }
         try delete(unwanted.filter { links.ports(of: $0).allSatisfy(\.isOwn) }.map(\.name))
         for bridge in unwanted where links[bridge.name] != nil { try bar(bridge.name, isForced: false) }
         let prefix = PortRules.prefix + NetworkLimits.devicePrefix

@@ -15,7 +15,8 @@ struct Programs {
     func run(_ name: String, _ arguments: [String], input: String = "", timeout: Duration = .seconds(30)) throws(NetworkError) -> String {
         let paths: [String] = folders.map { "\($0)/\(name)" }
         guard let path = paths.first(where: { (path: String) in access(path, X_OK) == 0 }) else {
-            throw NetworkError("The program `\(name)` is missing. Install the packages nftables, iproute2 and xenstore-utils.")
+            throw NetworkError(
+                "The program `\(name)` is missing. Install the packages nftables, iproute2, wireguard-tools and xenstore-utils.")
         }
         let deadline = ContinuousClock.now + timeout
         var output: [UInt8] = []
@@ -28,7 +29,8 @@ struct Programs {
         case .failure(let failure): throw NetworkError(call: "start \(path)", code: failure.code)
         case .success(let end) where end.status != 0:
             let reason = end.errors.prefix { $0 != "\n" }.prefix(120)
-            throw NetworkError("`\(name)` has failed (\(reason)). Check the modules nf_tables, nft_meta_bridge, 8021q and vxlan.")
+            throw NetworkError(
+                "`\(name)` has failed (\(reason)). Check the modules nf_tables, nft_meta_bridge, 8021q, vxlan and wireguard.")
         case .success: return String(decoding: output, as: UTF8.self)
         }
     }

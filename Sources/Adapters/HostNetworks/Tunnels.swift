@@ -8,7 +8,8 @@ struct Underlay {
     var version = IPAddress.Version.v4
     /// Nil leaves the choice to the kernel.
     var local: IPAddress?
-    var peers: [IPAddress] = []
+    /// The address of each peer, by its name in the plan.
+    var addresses: [String: IPAddress] = [:]
     /// All addresses of all servers.
     var members: Set<IPAddress> = []
     /// The devices that lead to the peers.
@@ -17,16 +18,40 @@ struct Underlay {
     var fault: String?
     var unreachable: IPAddress?
 
+    var peers: [IPAddress] { Set(addresses.values).sorted() }
     /// The headers of IPv6 are 20 bytes longer.
     var overhead: Int { NetworkLimits.tunnelBytes + (version == .v6 ? 20 : 0) }
 
-    /// The two tables that keep forged packets out of the tunnels. Other VXLAN identifiers belong to the administrator.
+    /// The packets of the pool's tunnels. Other VXLAN identifiers belong to the administrator.
+    private static func packets(with identifiers: Set<Int>) -> String {
+        "udp dport \(port) @th,96,24 { \(identifiers.sorted().map(String.init).joined(separator: ", ")) }"
+    }
+
+    /// The table that admits only packets from WireGuard to the tunnels. A server that routes must not encrypt a stranger's packet.
+    static func encryptedRules(identifiers: Set<Int>) -> StampedRules {
+        StampedRules(
+            template: """
+                \(removal)table inet \(table) {
+                 chain guard {
+                  type filter hook input priority -10;
+                  \(packets(with: identifiers)) iifname != "\(WireGuardDevice.name)" drop \(StampedRules.mark)
+                 }
+                 chain routed {
+                  type filter hook forward priority -10;
+                  oifname "\(WireGuardDevice.name)" drop
+                 }
+                }
+
+                """)
+    }
+
+    /// The two tables that keep forged packets out of plain tunnels.
     ///
     /// The first admits only members. The second keeps each guest, also a trusted one, from posing as a member.
     /// A bridge cannot read the headers behind a second VLAN tag, but Domain-0 removes any number of tags with the VLAN 0.
     /// IPv6 fragments can hide the port.
     static func rules(identifiers: Set<Int>, members: Set<IPAddress>) -> StampedRules {
-        let ours = "udp dport \(port) @th,96,24 { \(identifiers.sorted().map(String.init).joined(separator: ", ")) }"
+        let ours: String = packets(with: identifiers)
         let sources = IPAddress.Version.allCases.compactMap { version in
             let addresses = members.filter { $0.version == version }.sorted().map(\.description)
             return addresses.isEmpty ? nil : "\(version.header) saddr { \(addresses.joined(separator: ", ")) }"
@@ -63,6 +88,31 @@ struct Underlay {
     static let removal = Programs.deletion(of: "inet \(table)") + Programs.deletion(of: "bridge \(table)")
 }
 
+/// The addresses between which the VXLAN devices send.
+struct TunnelEnds {
+    let version: IPAddress.Version
+    let local: IPAddress?
+    let peers: [IPAddress]
+    /// The words for `ip link add`.
+    let options: String
+
+    init(plain underlay: Underlay) {
+        version = underlay.version
+        local = underlay.local
+        peers = underlay.peers
+        options = underlay.local == nil && underlay.version == .v4 ? "" : " local \(underlay.local ?? IPAddress(underlay.version, 0))"
+    }
+
+    /// With `dev`, no packet can take another route, and the tunnel ends with the device of WireGuard.
+    init(encrypted plan: TunnelPlan) {
+        let own: IPAddress = WireGuardDevice.address(of: plan.own)
+        version = .v4
+        local = own
+        peers = plan.peers.map { WireGuardDevice.address(of: $0.server) }
+        options = " local \(own) dev \(WireGuardDevice.name)"
+    }
+}
+
 /// Finds the addresses of the servers.
 struct PeerResolver {
     private static let pause = Duration.seconds(30)
@@ -95,7 +145,10 @@ struct PeerResolver {
             return underlay
         }
         (underlay.version, underlay.local) = (version, own.first { $0.version == version })
-        underlay.peers = Set(peers.compactMap { $0.first { $0.version == version } }).filter { $0.isUnicast && !own.contains($0) }.sorted()
+        for (name, all) in zip(plan.peers, peers) {
+            guard let address = all.first(where: { $0.version == version }), address.isUnicast, !own.contains(address) else { continue }
+            underlay.addresses[name] = address
+        }
         for peer in underlay.peers {
             let device = try reader.device(to: peer, from: underlay.local).flatMap { links[index: $0] }
             if let device { underlay.devices += underlay.devices.contains(device) ? [] : [device] } else { underlay.unreachable = peer }

@@ -29,6 +29,8 @@ package struct DataDirectory: Hashable, Sendable {
     package var simulatedSocket: String { "\(path)/simulated.sock" }
     /// Has one byte for each recent crash of the agent.
     package var crashFile: String { "\(path)/crashes" }
+    /// The private key with which the server carries private networks.
+    package var tunnelKeyFile: String { "\(path)/tunnel.key" }
     package var lockFile: String { "\(path)/lock" }
     /// The folder of the run counter. It is beside the data directory, so that it outlives it. The agent's sandbox allows writes only in
     /// named folders, so this is a folder.

@@ -28,6 +28,7 @@ package struct SimulatedNetworks: NetworkPort {
         }
     }
 
+    package func tunnelKey() -> [UInt8]? { nil }
     package func prepare(_ ports: [PortFilter]) {}
     package func watch(_ ports: [PortFilter]) -> PortSurvey { PortSurvey() }
     package func announce(_ ports: [PortFilter]) {}

@@ -11,6 +11,9 @@ package protocol NetworkPort: Sendable {
     /// - Returns: one state for each network of the plan, in its order.
     func keep(_ plan: NetworkPlan) async -> [NetworkState]
 
+    /// The public key of this server for private networks. The first call makes the pair. Nil if that fails; `keep` then names the cause.
+    func tunnelKey() async -> [UInt8]?
+
     /// Stores the filters of interfaces that a hypervisor is about to attach. An interface that is attached already gets its new filter.
     func prepare(_ ports: [PortFilter]) async throws(NetworkError)
 
@@ -38,6 +41,8 @@ package struct NetworkPlan: Hashable, Sendable {
     package var own: String
     /// The same for the other servers that run machines. Sorted.
     package var peers: [String]
+    /// Nil while the pool has data format 1, whose private networks are plain VXLAN.
+    package var encryption: TunnelPlan?
 
     package init(networks: [Network], own: String, peers: [String]) {
         self.networks = networks

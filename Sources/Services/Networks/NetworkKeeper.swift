@@ -23,6 +23,8 @@ package actor NetworkKeeper {
     /// The last report of this server. It counts until `states` is known.
     private let former: (bridges: [NetworkBridge], faults: [NetworkFault])
     private var networks: [Network]
+    /// It begins as the last reported one, because the peers would drop a server whose facts lack the key.
+    private var tunnelKey: [UInt8]
     /// The networks that have cut this server off. A change of such a network is a reason to try again.
     private var withdrawn: Set<Network> = []
 
@@ -33,6 +35,7 @@ package actor NetworkKeeper {
         self.log = log
         networks = stored.networks.all
         let facts = stored.servers[server]?.facts
+        tunnelKey = facts?.tunnelKey ?? []
         former = ((facts?.bridges ?? []).filter { stored.networks[$0.name]?.name.text == $0.name }, facts?.networkFaults ?? [])
     }
 
@@ -48,13 +51,15 @@ package actor NetworkKeeper {
             pauses += 1
             guard plan != kept || pauses >= (plan.networks.isEmpty ? Self.pausesWithoutNetworks : Self.pausesOfReview) else { continue }
             let before = states
+            let formerKey: [UInt8] = tunnelKey
+            tunnelKey = await host.tunnelKey() ?? formerKey
             // This comes first, because a server without a majority could not tell later whether a new VLAN is the cause.
             let known = kept?.networks ?? []
             let hasNewVLAN = plan.networks.contains { $0.vlan != nil && !known.contains($0) }
             let wasConnected = hasNewVLAN ? await Self.isConnected(pool) : false
             let new = await keep(plan)
             (kept, pauses) = (plan, 0)
-            if states != before { onChange() }
+            if states != before || tunnelKey != formerKey { onChange() }
             guard wasConnected, !new.isEmpty, await Cadence.wait(Self.settling), await !Self.isConnected(pool),
                 await !Self.isConnected(pool), !Task.isCancelled
             else { continue }
@@ -105,7 +110,9 @@ package actor NetworkKeeper {
         }
         let names = Set(networks.map(\.name.text))
         let own = facts.bridges.filter { !$0.name.hasPrefix("\(NetworkLimits.devicePrefix)br") && !names.contains($0.name) }
-        return facts.offering(own + bridges, except: faults)
+        var offered: ServerFacts = facts.offering(own + bridges, except: faults)
+        offered.tunnelKey = tunnelKey
+        return offered
     }
 
     /// Returns the bridge of a network on this server. It waits for a network that the agent has not looked at yet.
@@ -125,8 +132,16 @@ package actor NetworkKeeper {
 }
 
 extension NetworkPlan {
-    fileprivate init(of server: ServerID, _ state: PoolState) {
-        let peers = state.networks.all.isEmpty ? [] : state.activeServers.filter { $0.id != server && !$0.isWitness }.map(\.peerHost)
+    init(of server: ServerID, _ state: PoolState) {
+        let others: [Server] = state.networks.all.isEmpty ? [] : state.activeServers.filter { $0.id != server && !$0.isWitness }
+        let peers: [String] = others.map(\.peerHost)
         self.init(networks: state.networks.all, own: state.servers[server]?.peerHost ?? "", peers: Set(peers).sorted())
+        guard state.encryptsTunnels else { return }
+        let members: [TunnelPlan.Peer] = others.map { (other: Server) -> TunnelPlan.Peer in
+            TunnelPlan.Peer(
+                other.id, name: other.name.text, host: other.peerHost, key: other.facts?.tunnelKey ?? [],
+                isUp: other.isSessionOpen && other.isReachable)
+        }
+        encryption = TunnelPlan(own: server, peers: members)
     }
 }

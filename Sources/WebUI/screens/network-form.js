@@ -111,7 +111,7 @@ export function NetworkDialog({ network: shown, bridges = [], onDone, onClose })
         help="With a rule, all other ports of the guests are closed. The rules of a machine add to these."
       />
       ${kind !== "bridge" && html`
-        <${Field} label="MTU" name="mtu" type="number" value=${network?.mtu} placeholder=${kind === "vlan" ? 1500 : 1450} />
+        <${Field} label="MTU" name="mtu" type="number" value=${network?.mtu} placeholder=${kind === "vlan" ? 1500 : 1390} />
       `}
     <//>
   `;

@@ -295,7 +295,7 @@ import Testing
 
         #expect(findings(small: all, large: all) == [])
         #expect(
-            findings(small: without, large: without).map { [$0.contains("s3"), $0.contains("s1"), $0.contains("4789")] } == [
+            findings(small: without, large: without).map { [$0.contains("s3"), $0.contains("s1"), $0.contains("8899")] } == [
                 [true, false, true]
             ])
         #expect(findings(small: all, large: without).map { [$0.contains("s3"), $0.contains("1500")] } == [[true, true]])

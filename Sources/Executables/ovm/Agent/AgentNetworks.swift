@@ -19,12 +19,18 @@ struct AgentNetworks: Sendable {
     private let ports: PortWatch
 
     /// Nil for a witness.
-    init?(_ configuration: AgentConfiguration, _ stored: borrowing StoredPool, around machines: any HypervisorPort) {
+    init?(
+        _ configuration: AgentConfiguration, _ stored: borrowing StoredPool, in directory: DataDirectory,
+        around machines: any HypervisorPort
+    ) {
         guard configuration.hypervisor != .witness else { return nil }
         let (server, log) = (ServerID(configuration.server), Logger(label: "ovm.networks"))
         let seeds = configuration.hypervisor == .xen ? SeedFolder() : nil
+        var paths: LinuxNetworks.Paths = LinuxNetworks.Paths()
+        paths.tunnelKey = directory.tunnelKeyFile
         host =
-            configuration.hypervisor == .xen ? LinuxNetworks(deviceModelUsers: DeviceModelUsers.numbers) : SimulatedNetworks(of: machines)
+            configuration.hypervisor == .xen
+            ? LinuxNetworks(paths: paths, deviceModelUsers: DeviceModelUsers.numbers) : SimulatedNetworks(of: machines)
         keeper = NetworkKeeper(on: server, stored: stored.preview, host: host, log: log)
         ports = PortWatch(on: server, stored: stored.preview, host: host, seeds: seeds, log: log)
         hypervisor = NetworkedHypervisor(machines, keeper: keeper, host: host, seeds: seeds)

@@ -130,7 +130,7 @@ struct AgentProcess {
         // This comes before the ports open. If the certificate expired while the agent was down, clients see the new one from the start.
         let renewalPause = await renewal.check()
         let machines = try await startHypervisor(configuration, loops)
-        let networks = AgentNetworks(configuration, stored, around: machines)
+        let networks = AgentNetworks(configuration, stored, in: directory, around: machines)
         let hypervisor = MeasuredHypervisor(networks?.hypervisor ?? (machines as any HypervisorPort), factory: store)
         let network = try makeNetwork(configuration, certificates, loops.next())
         var storageSettings = VolumeStorageSettings()

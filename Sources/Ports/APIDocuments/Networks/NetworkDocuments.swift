@@ -177,7 +177,7 @@ package struct NetworkSettingsRequest: APIObject {
             Field(
                 "mtu", .whole(NetworkLimits.mtus),
                 """
-                The largest packet, in bytes. A VLAN begins with 1500, and a private network with 1450. Not for a bridge.
+                The largest packet, in bytes. A VLAN begins with 1500, and a private network with 1390. Not for a bridge.
                 """),
             Field("addGroups", .groupName, count: 0...NetworkLimits.groups, "Groups whose machines may use it."),
             Field(

@@ -113,7 +113,7 @@ struct NetworkVerdict {
             switch network.kind {
             case .bridge: "leads to the same network"
             case .vlan(let tag, _): "carries VLAN \(tag) with its tag"
-            case .private: "lets UDP port 4789 pass"
+            case .private: "lets UDP port \(TunnelPlan.port) pass (4789 until the pool has data format 2)"
             }
         func arrives(_ frames: (NetworkProbeDocument) -> [String], _ one: String, _ other: String) -> Bool {
             heard[one].map(frames)?.contains(other) == true && heard[other].map(frames)?.contains(one) == true
@@ -121,7 +121,9 @@ struct NetworkVerdict {
         // A path that loses all frames is reported once.
         add(among: servers, "Frames", remedy: advice) { !arrives(\.small, $0, $1) && !arrives(\.large, $0, $1) }
         let needed = network.mtu.map { $0 + (network.kind == .private ? NetworkLimits.tunnelBytes : 0) }
-        add(among: servers, "Large frames", remedy: "has an MTU of \(needed.map { "at least \($0)" } ?? "the bridge's size")") {
+        let size: String = "has an MTU of \(needed.map { "at least \($0)" } ?? "the bridge's size")"
+        let fragments: String = " and no smaller one than the server's card, and lets IP fragments pass"
+        add(among: servers, "Large frames", remedy: network.kind == .private ? size + fragments : size) {
             arrives(\.small, $0, $1) && !arrives(\.large, $0, $1)
         }
     }

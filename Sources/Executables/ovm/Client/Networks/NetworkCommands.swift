@@ -33,7 +33,7 @@ struct NetworkCommands: AsyncParsableCommand {
         var dns: [NameListArgument] = []
         @Option(help: ArgumentHelp("The domains in which guests look for short names, or `none`.", valueName: "domain,domain"))
         var searchDomain: [NameListArgument] = []
-        @Option(help: ArgumentHelp("The largest packet (default: 1500 for a VLAN, 1450 for a private network).", valueName: "bytes"))
+        @Option(help: ArgumentHelp("The largest packet (default: 1500 for a VLAN, 1390 for a private network).", valueName: "bytes"))
         var mtu: Int?
         @Option(help: ArgumentHelp("Let the machines of these groups use the network.", valueName: "group,group"), completion: .groupNames)
         var group: [NameListArgument] = []
@@ -63,8 +63,8 @@ struct NetworkCommands: AsyncParsableCommand {
             usage: "ovm network create <name> (--bridge <bridge> | --vlan <id> | --private) [<options>]",
             discussion: """
                 The agents make the devices for a VLAN and for a private network. They change no card, no bond and no bridge of yours. A \
-                server that uses the VLAN itself refuses it. A private network needs UDP port 4789 between the servers, and is not \
-                encrypted.
+                server that uses the VLAN itself refuses it. A private network is encrypted, and needs UDP port 8899 between the \
+                servers.
 
                 With --range, each new interface gets an address, and its guest can use no other one. Without it, guests use the DHCP \
                 server of your site.
