@@ -20,9 +20,9 @@ extension XenHypervisor {
             try context.require(libxl.libxl_domain_pause(context.handle, domain, nil), operation.words)
             if let uuid { InterruptLines(of: deviceClaims.addresses(of: uuid)).mask() }
         case .shutdown(let domain):
-            try ask(libxl.libxl_domain_shutdown(context.handle, domain, nil), domain, LIBXL_TRIGGER_POWER, operation.words, context)
+            try ask(libxl.libxl_domain_shutdown(context.handle, domain, nil), domain, operation.words, context)
         case .reboot(let domain):
-            try ask(libxl.libxl_domain_reboot(context.handle, domain, nil), domain, LIBXL_TRIGGER_RESET, operation.words, context)
+            try ask(libxl.libxl_domain_reboot(context.handle, domain, nil), domain, operation.words, context)
         case .resize(let domain, let memory, let virtualCPUs): try resize(domain, memory, virtualCPUs, operation.words, context)
         case .changeDevice(let domain, let change, let allowedDiskPaths):
             try changeDevice(domain, change, ReleasedStorage(allowedDiskPaths), operation.words, context)
@@ -89,13 +89,11 @@ extension XenHypervisor {
         }
     }
 
-    /// Asks a guest to shut down or reboot. A guest with Xen's drivers is asked through xenstore. For other guests, this presses the button
-    /// of the emulated computer.
-    private func ask(
-        _ code: Int32, _ domain: UInt32, _ trigger: libxl_trigger, _ what: String, _ context: XenContext
-    ) throws(XenFailure) {
+    /// Asks a guest to shut down or reboot. A guest with Xen's drivers is asked through xenstore. For other guests, this presses the power
+    /// button of the emulated computer, because Xen has no reset button on x86. The order to reboot then starts the machine again.
+    private func ask(_ code: Int32, _ domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) {
         guard code == ERROR_NOPARAVIRT.rawValue else { return try context.require(code, what) }
-        try context.require(library.libxl.libxl_send_trigger(context.handle, domain, trigger, 0, nil), what)
+        try context.require(library.libxl.libxl_send_trigger(context.handle, domain, LIBXL_TRIGGER_POWER, 0, nil), what)
     }
 
     private func resize(
@@ -166,6 +164,8 @@ extension XenHypervisor {
         let building = OwnershipRecord.buildingPath(of: specification.uuid)
         try store.write(OwnershipRecord.text(of: specification.ownership), to: building)
         defer { store.remove(building) }
+        // libxl sets a guest's local time with `localtime_r`, which reads the server's time zone only once.
+        tzset()
         var domain = ovm_no_domain()
         var isBuilt = false
         defer { if !isBuilt { releaseDisksOfGoneDomains(store, context) } }
