@@ -82,6 +82,14 @@ struct ServerChecksTests {
         #expect(await fake.words(.dhcp) == ["dhcp-fails"])
     }
 
+    @Test("a tunnel that the agent finds silent fails its check")
+    func findsSilentTunnel() async throws {
+        let fake = try FakeServer()
+        try fake.write("run/xen/ovm-silent-tunnels", "xen2")
+
+        #expect(await fake.words(.tunnels) == ["tunnel-silent"])
+    }
+
     @Test("the clock, the console logs and the unit for the shutdown fail with their codes")
     func failsWithCodes() async throws {
         let fake = try FakeServer()
@@ -162,7 +170,8 @@ struct ServerChecksTests {
         #expect(schedule.due(at: later, repositories: []) == [.bridge])
 
         schedule.record([.passed(.bridge, "")], of: [.bridge], at: later, repositories: [])
-        #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []) == [.dhcp, .storage])
+        let due = schedule.due(at: later + CheckSchedule.retry, repositories: [])
+        #expect(schedule.failures.isEmpty && due == [.dhcp, .tunnels, .storage])
     }
 
     @Test("a costly check that keeps failing runs less and less often, until it has passed")

@@ -69,6 +69,14 @@ struct HostChecks: Sendable {
             fix: "Run `apt-get install dnsmasq-base ethtool bubblewrap` and `modprobe -a veth nft_limit nft_fwd_netdev nft_dup_netdev`.")
     }
 
+    /// The agent watches the handshakes of WireGuard, and leaves a file with the names of the silent servers.
+    func tunnels() -> CheckResult {
+        guard let names = SystemFile.text("\(server.root)\(TunnelPlan.faultFile)") else {
+            return .passed(.tunnels, "The agent reports no silent tunnel of a private network.")
+        }
+        return .failed(.tunnelSilent, "\(ServerFault.tunnelSilent.cause) No answer comes from \(names).")
+    }
+
     /// The kernel lets the error grow to 16 s unless an NTP client corrects it. The flag STA_UNSYNC would not do: chrony may leave it set.
     func clock() -> CheckResult {
         guard let error = server.clockError() else { return .failed(.clockUnreadable) }

@@ -60,6 +60,7 @@ package struct ServerChecks: Sendable {
         case (.leaseHolder, .running): return [await host.leaseHolder()]
         case (.bridge, _): return [await host.bridge()]
         case (.dhcp, _): return [host.dhcp()]
+        case (.tunnels, _): return [host.tunnels()]
         case (.clock, _): return [host.clock()]
         case (.importSandbox, _): return [await ImportCheck.run()]
         case (.backupTools, _): return [await host.backupTools()]

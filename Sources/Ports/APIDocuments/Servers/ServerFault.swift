@@ -7,6 +7,7 @@ package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
     case guestDisks = "guest-disks"
     case bridge
     case dhcp
+    case tunnels
     case clock
     case ports
     case importSandbox = "import-sandbox"
@@ -29,6 +30,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case bridgeDown = "bridge-down"
     case bridgeWithoutPort = "bridge-without-port"
     case dhcpFails = "dhcp-fails"
+    case tunnelSilent = "tunnel-silent"
     case clockNotSynchronised = "clock-not-synchronised"
     case clockWrong = "clock-wrong"
     case clockUnreadable = "clock-unreadable"
@@ -55,6 +57,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .guestDisksExposed, .guestDiskInUse: .guestDisks
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .dhcpFails: .dhcp
+        case .tunnelSilent: .tunnels
         case .clockNotSynchronised, .clockWrong, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
@@ -80,6 +83,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
         case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
         case .dhcpFails: "The server does not answer DHCP in a network, so guests that boot there get no address."
+        case .tunnelSilent: "The private networks of the server do not reach another server, although that server is up."
         case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
         case .clockWrong: "The clock differs from that of another server by more than 30 seconds."
         case .clockUnreadable: "The state of the clock cannot be read."
@@ -126,6 +130,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Run `/usr/lib/ovm/make-bridge CARD` with the name of the network card, and reboot. See "Make a bridge" in \
             /usr/share/doc/ovm/docs/first-steps/install.md.
             """
+        case .tunnelSilent:
+            "Let UDP port 8899 pass between all servers. `ovm network check NAME` names the servers that do not reach each other."
         case .dhcpFails:
             "Run `apt-get install dnsmasq-base ethtool bubblewrap`. If that does not help, run `ovm doctor` on the server."
         case .bridgeWithoutPort:
