@@ -180,6 +180,18 @@ struct EncryptionTests {
         #expect(WholeFile.read(file) == nil)
     }
 
+    // A test cannot turn the clock back. A shared key has the same effect: the peer refuses each handshake, and `syncconf` leaves that.
+    @Test("a peer that refuses all handshakes is made anew")
+    func renewsSilentPeer() async throws {
+        let site = try await Site()
+        _ = await site.agents[0].keep(site.plan(of: 0))
+        try await site.scenes[0].run("./wg set ovmwg peer $(./wg show ovmwg peers) preshared-key $PWD/tunnel.key")
+
+        try await site.encrypt()
+
+        #expect(site.carries("after the repair"))
+    }
+
     @Test("a probe finds a small MTU below the encryption", arguments: [1_500, 1_400])
     func probes(mtu: Int) async throws {
         let site = try await Site()

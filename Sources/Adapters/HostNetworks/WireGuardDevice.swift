@@ -54,14 +54,22 @@ struct WireGuardDevice {
             let host: String = address.version == .v6 ? "[\(address)]" : "\(address)"
             settings += "Endpoint = \(host):\(TunnelPlan.port)\n"
         }
-        if applied?.index != device.index || applied?.settings != settings {
-            // Unlike `setconf`, this command keeps the sessions of the other peers.
-            try programs.run("wg", ["syncconf", Self.name, "/proc/self/fd/0"], input: settings)
-            applied = (device.index, settings)
-        }
+        try apply(settings, to: device)
         guard ContinuousClock.now >= nextLook else { return }
         nextLook = .now + pause
-        try look(at: plan.peers, listed: listed)
+        // A peer refuses each handshake whose time is before that of an earlier one. Only its removal forgets that time.
+        for peer in try look(at: plan.peers, listed: listed) where addresses[peer.host] != nil {
+            let key: String = Self.text(of: peer.key)
+            if listed.contains(key) { try programs.run("wg", ["set", Self.name, "peer", key, "remove"]) }
+        }
+        try apply(settings, to: device)
+    }
+
+    private mutating func apply(_ settings: String, to device: Link) throws(NetworkError) {
+        guard applied?.index != device.index || applied?.settings != settings else { return }
+        // Unlike `setconf`, this command keeps the sessions of the other peers.
+        try programs.run("wg", ["syncconf", Self.name, "/proc/self/fd/0"], input: settings)
+        applied = (device.index, settings)
     }
 
     /// The server has no device, so no peer is silent.
@@ -70,27 +78,29 @@ struct WireGuardDevice {
         unlink(paths.tunnelFault)
     }
 
-    /// Leaves a file for `ovm doctor` while a peer that is up had no handshake at two looks in a row.
-    private mutating func look(at peers: [TunnelPlan.Peer], listed: Set<String>) throws(NetworkError) {
+    /// Returns the peers that are up, and had no handshake at two looks in a row. It leaves a file with their names for `ovm doctor`.
+    private mutating func look(at peers: [TunnelPlan.Peer], listed: Set<String>) throws(NetworkError) -> [TunnelPlan.Peer] {
         var ages: [String: Int] = [:]
         let now: Int = time(nil)
         for line in try programs.run("wg", ["show", Self.name, "latest-handshakes"]).split(separator: "\n") {
             let words: [Substring] = line.split(separator: "\t")
-            if words.count == 2, let seconds = UInt32(words[1]) { ages[String(words[0])] = now - Int(seconds) }
+            // After the clock has gone back, the last handshake is in the future.
+            if words.count == 2, let seconds = UInt32(words[1]) { ages[String(words[0])] = abs(now - Int(seconds)) }
         }
         let found: [TunnelPlan.Peer] = peers.filter { $0.isUp && ages[Self.text(of: $0.key), default: .max] > Self.silentSeconds }
         // Somebody may have changed the device.
         if Set(ages.keys) != listed || !found.isEmpty { applied = nil }
         let former: Set<ServerID>? = suspects
         suspects = Set(found.map(\.server))
-        guard let former else { return }
-        let silent: [String] = found.filter { former.contains($0.server) }.map(\.name)
+        guard let former else { return [] }
+        let silent: [TunnelPlan.Peer] = found.filter { former.contains($0.server) }
         if silent.isEmpty {
             unlink(paths.tunnelFault)
         } else {
             // A full /run must not take the networks away.
-            do { try WholeFile.write(silent.joined(separator: ", "), to: paths.tunnelFault, mode: 0o644) } catch {}
+            do { try WholeFile.write(silent.map(\.name).joined(separator: ", "), to: paths.tunnelFault, mode: 0o644) } catch {}
         }
+        return silent
     }
 
     /// A lost or damaged key is replaced, because the peers learn the new one from the server's facts.
