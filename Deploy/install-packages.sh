@@ -24,6 +24,8 @@ case $purpose in
     packages+=(btrfs-progs)
     # BusyBox has the DHCP client of the tests.
     packages+=(dnsmasq-base ethtool busybox)
+    # The tests of private networks use wireguard-go, because not each kernel has the module.
+    packages+=(wireguard-tools wireguard-go)
     packages+=(e2fsprogs fdisk qemu-utils bubblewrap zstd xorriso restic openssh-client fuse3 ntfs-3g lvm2) ;;
   # For the tests of the completion and of the manual page. bsdutils has script(1).
   shells) packages=(zsh fish mandoc groff-base bsdutils) ;;
