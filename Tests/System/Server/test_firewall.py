@@ -72,16 +72,22 @@ class Firewall:
         self.settle()
         return [port for port, caller in callers.items() if select.select([], [caller], [], 0)[1]]
 
-    def arrives(self, sender, receiver):
-        sender.sendto(b"x", receiver.getsockname())
+    def arrives(self, sender, receiver, size=1):
+        sender.sendto(b"x" * size, receiver.getsockname())
         self.settle()
-        return bool(select.select([receiver], [], [], 0)[0]) and receiver.recv(1) == b"x"
+        return bool(select.select([receiver], [], [], 0)[0]) and receiver.recv(size) == b"x" * size
 
     def test_only_the_ports_of_the_pool_are_open(self):
         self.assertEqual(self.open_ports(111, 4443, 5900, 8899, 9100, 40000), [4443, 5900, 8899])
         sender = self.other.socket(self.foreign, 67, socket.SOCK_DGRAM)
-        reached = [port for port in (68, 111, 546, 40000) if self.arrives(sender, self.server.socket(self.own, port, socket.SOCK_DGRAM))]
-        self.assertEqual(reached, [68, 546])
+        ports = (68, 111, 546, 8899, 40000)
+        reached = [port for port in ports if self.arrives(sender, self.server.socket(self.own, port, socket.SOCK_DGRAM))]
+        self.assertEqual(reached, [68, 546, 8899])
+
+    def test_fragments_reach_only_an_open_port(self):
+        sender = self.other.socket(self.foreign, 0, socket.SOCK_DGRAM)
+        self.assertTrue(self.arrives(sender, self.server.socket(self.own, 8899, socket.SOCK_DGRAM), size=4000))
+        self.assertFalse(self.arrives(sender, self.server.socket(self.own, 111, socket.SOCK_DGRAM), size=4000))
 
     def test_the_address_of_the_pool_has_the_same_ports(self):
         self.server.run(f"ip address add {self.pool}/{self.prefix} dev eth0")
