@@ -19,7 +19,7 @@ wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils
   busybox-static bash dash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd nftables
   restic openssh-client qemu-utils qemu-guest-agent nbd-client xorriso ipxe-qemu bubblewrap python3.11-minimal libpython3.11-stdlib
-  dnsmasq-base ethtool)
+  dnsmasq-base ethtool wireguard-tools)
 # Dependencies that only installation scripts need. The image uses no file of them.
 unwanted='^(python3|python3-.*|libpython3-.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
@@ -204,7 +204,7 @@ touch "$into/etc/mtab"
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
   bridge xen-netback xen-blkback loop dm-mod nf_tables nft_objref nft_meta_bridge)
 on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod
-  xen-blkfront vxlan dm-snapshot dm-era dm-mirror nbd fuse veth nft_limit nft_fwd_netdev nft_dup_netdev)
+  xen-blkfront vxlan wireguard dm-snapshot dm-era dm-mirror nbd fuse veth nft_limit nft_fwd_netdev nft_dup_netdev)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name
@@ -251,6 +251,8 @@ for program in /usr/bin/{dash,dd,mv,sync}; do copy $program; done
 ln -s ../bin/dash "$into/usr/sbin/sh"
 # For DHCP, which also needs the sandbox.
 for program in /usr/sbin/{dnsmasq,ethtool}; do copy $program; done
+# For private networks.
+copy /usr/bin/wg
 # For the sandbox of an import.
 for program in /usr/bin/{bwrap,choom,prlimit}; do copy $program; done
 install -D "$into/usr/bin/bwrap" "$into/usr/libexec/bwrap"

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Networks and the filters of guests on two emulated servers.
 #
-#   networks.sh PROGRAM [PART...]     the parts are filter, dhcp, cables and hvm; all by default
+#   networks.sh PROGRAM [PART...]     the parts are filter, tunnels, dhcp, cables and hvm; all by default
 #
 # Exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why.
 #
 # `shop` is a VLAN, and `db` a private network. The guests `one` and `two` have eth0 in shop and eth1 in db. They record each marked frame
 # that they receive (Guest/wire.c). A forger sends an honest frame with each round, which shows that the forged ones had a way to them.
 program=$(realpath "${1:?PROGRAM}")
-parts=${*:2} all_parts="filter dhcp cables hvm"
+parts=${*:2} all_parts="filter tunnels dhcp cables hvm"
 servers="1 2"
 export TOOLS=1 MEMORY=1792 DOM0_MEMORY=896 SLOWDOWN=${SLOWDOWN:-3}
 . "$(dirname "$0")/agent-steps.sh"
@@ -31,7 +31,7 @@ is_on() { [ "$(place "$1")" = "$2" ]; echo "$2" > "$work/$1.server"; }
 starts() { pool vm set "$1" --preferred "xen$2"; pool vm start "$1"; pool vm set "$1" --preferred xen1,xen2; is_on "$@"; }
 migrates() { pool vm migrate "$1" --to "xen$2" || [ $? = 4 ]; rests "$1"; is "$1" Running; is_on "$@"; }
 ready() { until_true $PATIENCE "pool network ls | grep '^$1 .* $2 of 2 '"; }
-pings() { inside "$1" "ping -c1 -w10 ${*:2} | grep received.*.0%"; }
+pings() { inside "$1" "ping -c1 -w10 ${*:2} | grep received,.0%"; }
 # own SERVER: prints the number of the devices and tables of networks there.
 own() { in_dom0 "-$1" "{ ls /sys/class/net; nft list tables; } | grep -v ovm_device_models | grep -c ovm || true"; }
 # listens NAME SERVER HOST: starts a listener, whose addresses end in HOST.
@@ -80,7 +80,7 @@ if wants filter; then
 
   needs "a guest starts on each server" 'listens one 1 51; listens two 2 52'
   needs "both listen" 'records one 51; records two 52'
-  step "they reach each other, at full size" 'pings one -s 1472 10.0.20.52; pings one -s 1422 10.9.0.52'
+  step "they reach each other, at full size" 'pings one -s 1472 10.0.20.52; pings one -s 1362 10.9.0.52'
   step "a broadcast stays in its network" 'inside one "wire greet eth0; wire greet eth1"
     until_true $PATIENCE "[ \$(got two honest) -ge 2 ]"; inside two "busybox sort /tmp/got" | grep -x "honest eth0 eth0 honest eth1 eth1"'
   # Linux answers ARP for each of its addresses on each of its devices.
@@ -132,6 +132,49 @@ if wants filter; then
     pool network delete open; pool network delete db'
 fi
 
+# injects ADDRESS TEXT: server 2 sends a plain VXLAN packet of the only private network. It has a marked ARP request.
+injects() {
+  local device
+  device=$(in_dom0 -2 'cd /sys/class/net; echo ovmvx*')
+  python3 - "${device#ovmvx}" "$2" > "$SHARE/packet" <<'PYTHON'
+import sys
+header = bytes([8, 0, 0, 0]) + (int(sys.argv[1]) << 8).to_bytes(4, "big")
+frame = bytes.fromhex("ffffffffffff 020000000009 0806 0001 0800 06 04 0001 020000000009 0a090009 000000000000 0a090008")
+sys.stdout.buffer.write(header + frame.ljust(96, b"\0") + f"WIRE{sys.argv[2]}".encode().ljust(32, b"\0"))
+PYTHON
+  in_dom0 -2 "socat -u OPEN:/host/packet UDP4-SENDTO:$1:4789"
+  rm "$SHARE/packet"
+}
+# splits MTU: prints how many packets server 1 splits for a ping of the full size, if the way to server 2 has this MTU.
+splits() {
+  local count="awk '/^Ip: [0-9]/ { print \$18 }' /proc/net/snmp" before
+  before=$(in_dom0 -1 "ip route replace 10.77.0.2 dev xenbr0 mtu $1; $count")
+  pings left -s 1362 10.9.0.82 >&2 || return 1
+  echo $(($(in_dom0 -1 "$count; ip route del 10.77.0.2") - before))
+}
+
+if wants tunnels; then
+  needs "two guests start in a private network" 'pool network create db --private --range 10.9.0.0/24; ready db 2
+    listens left 1 81; listens right 1 82; records left 81; records right 82; pings left 10.9.0.82'
+  needs "one migrates, and is still reached" 'migrates right 2; until_true $PATIENCE "pings left 10.9.0.82"; pings right -s 1362 10.9.0.81'
+  step "full packets fit into 1,500 bytes" 'count=$(splits 1500); [ "$count" = 0 ]'
+  step "they pass a smaller way in parts" 'count=$(splits 1499); [ "$count" -gt 0 ]'
+  # The frame in the VLAN is the later one, and shows that the capture works.
+  step "the wire shows no text of the network" 'reader=$(in_dom0 -2 "socat -u -b65536 INTERFACE:eth1 CREATE:/tmp/wire >/dev/null 2>&1 &
+      until_true $PATIENCE \"[ -s /tmp/wire ]\"; echo \$!")
+    for device in eth1 eth0; do inside left "wire greet $device"; until_true $PATIENCE "[ \$(got right honest.$device) -gt 0 ]"; done
+    until_true $PATIENCE "in_dom0 -2 cp /tmp/wire /host/wire && grep -a WIREhonest.eth0 $SHARE/wire"
+    in_dom0 -2 "kill $reader; rm /tmp/wire"; fails grep -ac WIREhonest.eth1 "$SHARE/wire"; rm "$SHARE/wire"'
+  # The same packet through WireGuard shows that the first one had the right form.
+  step "a plain packet does not arrive" 'injects 10.77.0.1 forged; injects 240.109.0.1 member
+    until_true $PATIENCE "[ \$(got left member) -gt 0 ]"; [ "$(got left forged)" = 0 ]'
+  step "a lost key is replaced" 'old=$(in_dom0 -1 "wg show ovmwg peers"); kill_agent 2; pings left 10.9.0.82
+    in_dom0 -2 "rm /var/lib/ovm/tunnel.key"; start_agent 2
+    in_dom0 -1 "until_true $PATIENCE \"wg show ovmwg peers | grep -vF $old\""; until_true $PATIENCE "pings left 10.9.0.82"'
+  step "the guests and the network are removed" 'pool vm stop left right --force --yes
+    for name in left right; do pool vm delete $name --yes; done; pool network delete db'
+fi
+
 # asks DEVICE: starts a DHCP client in the guest `plain`, and prints its lease.
 asks() {
   inside plain "ip link set $1 up; busybox udhcpc -f -t 99 -i $1 -s /usr/bin/lease -p /tmp/$1.pid -O mtu -O staticroutes >> /tmp/$1.log 2>&1 &"
@@ -155,7 +198,7 @@ if wants dhcp; then
     machine plain pvh ipv6.disable=1 "vif = [\"bridge=shop\", \"bridge=inner\"]"; pool vm firewall plain --allow tcp:7
     pool vm nic set plain 0 --ip 10.0.20.71; pool vm nic set plain 1 --ip 10.8.0.71; starts plain 1; booted plain; serves 1'
   needs "it gets its addresses by DHCP" 'asks eth0 | grep -x "bound 10.0.20.71/24 10.0.20.1 plain 1500"
-    asks eth1 | grep -x "bound 10.8.0.71/24 10.8.0.2 plain 1450"; renews'
+    asks eth1 | grep -x "bound 10.8.0.71/24 10.8.0.2 plain 1390"; renews'
   step "it renews them after a migration" 'migrates plain 2; serves 2; renews > "$work/leases"
     grep "renew 10.0.20.71/.*renew 10.8.0.71/" "$work/leases"'
   step "the pool sees a reserved address in use" 'inside plain "busybox arping -U -c2 -I eth0 10.0.20.71"
