@@ -176,7 +176,7 @@ export function Balance({ view, canAct }) {
           label="Migrations"
           items=${plan.moves}
           columns=${MOVE_COLUMNS}
-          empty="No migration is worthwhile now. Locked machines, and those that migrated in the last hour, stay where they are."
+          empty="No migration is worthwhile now. Machines stay if they are locked, have more than 32 GiB, or migrated in the last hour."
         />
         ${plan.missing && html`<p class="note">${`No measurements from ${plan.missing.join(", ")}. Reservations count instead.`}</p>`}
         ${plan.blockedReason && view.pool?.settings.capacity?.isBalanceAutomatic && html`

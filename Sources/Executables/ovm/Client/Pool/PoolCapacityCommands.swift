@@ -37,8 +37,9 @@ struct PoolBalanceCommand: AsyncParsableCommand {
             the memory that they reserve. The gain of a migration is the fall of the higher load of its two servers.
 
             A plan has at most five migrations. It breaks no further rule, and keeps the room for one failure. These virtual machines \
-            stay where they are: locked ones, those that migrated in the last hour, and those that cannot migrate live. Two servers \
-            count as balanced if their loads differ by less than half of the pool's --balance-threshold.
+            stay where they are: locked ones, those that migrated in the last hour, those with more than 32 GiB of memory, and those \
+            that cannot migrate live. Two servers count as balanced if their loads differ by less than half of the pool's \
+            --balance-threshold.
 
             With --apply, the pool makes a new plan and migrates one virtual machine after the other. To let the pool do that by itself, \
             use `ovm pool set --auto-balance on`.
