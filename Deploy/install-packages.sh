@@ -22,6 +22,8 @@ case $purpose in
     packages+=(protobuf-compiler python3-protobuf xz-utils)
     # The tests of backups let a btrfs give I/O errors.
     packages+=(btrfs-progs)
+    # The tests of the package's rules run udevadm.
+    packages+=(udev)
     # BusyBox has the DHCP client of the tests.
     packages+=(dnsmasq-base ethtool busybox)
     # The tests of private networks use wireguard-go, because not each kernel has the module.

@@ -71,6 +71,9 @@ server_files() {
   echo 'ovm: statically-linked-binary [usr/lib/ovm/uefi.fd]' | put usr/share/lintian/overrides/ovm
   # After 55-dm.rules, and before the rules that read its flags.
   put usr/lib/udev/rules.d/55-ovm.rules <Deploy/debian/ovm.rules
+  for script in is-guest-disk hide-guest-disks; do put "usr/lib/ovm/$script" 755 <"Deploy/debian/$script"; done
+  put usr/share/initramfs-tools/hooks/ovm 755 <Deploy/debian/initramfs-hook
+  echo 'activate-noawait update-initramfs' | put DEBIAN/triggers
   put usr/lib/systemd/system/xen.service.d/ovm.conf <Deploy/debian/xen.conf
   put usr/lib/systemd/sleep.conf.d/ovm.conf <Deploy/debian/sleep.conf
   for target in reboot poweroff; do put "usr/lib/systemd/system/$target.target.d/ovm.conf" <Deploy/debian/shutdown.conf; done

@@ -190,6 +190,7 @@ def main(arguments):
         "formats": "Tests/System/Releases/test_formats.py",
         "installer": "python3 Tests/System/Server/test_installer.py",
         "firewall": "python3 Tests/System/Server/test_firewall.py",
+        "host-settings": "python3 Tests/System/Server/test_host_settings.py",
         "test-runners": "python3 Tests/System/test_runners.py",
     }
     browser = {"browser": PYTEST}

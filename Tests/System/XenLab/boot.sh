@@ -92,9 +92,11 @@ start() {
   fi
   # Disable the scrubbing of memory and the protection against speculation, because they are slow in emulation.
   local xen="console=com1 com1=115200,8n1 loglvl=warning guest_loglvl=warning bootscrub=0 spec-ctrl=no xpti=0 pv-l1tf=0"
-  xen+=" ucode=no edd=off edid=no dom0_mem=${DOM0_MEMORY}M,max:${DOM0_MEMORY}M dom0_max_vcpus=$CPUS ${XEN_ARGUMENTS:-}"
+  xen+=" ucode=no edd=off edid=no dom0_mem=${DOM0_MEMORY}M,max:${DOM0_MEMORY}M dom0_max_vcpus=$CPUS"
+  # These and preempt=full are the options of the package, which the agent checks.
+  xen+=" gnttab_max_frames=256 gnttab_max_maptrack_frames=8192 ${XEN_ARGUMENTS:-}"
   # QEMU translates code again for each new address. So with random addresses, each start of a program takes several times as long.
-  local dom0="console=hvc0 quiet mitigations=off norandmaps random.trust_cpu=on lab.id=$id ${DOM0_ARGUMENTS:-}"
+  local dom0="console=hvc0 quiet preempt=full mitigations=off norandmaps random.trust_cpu=on lab.id=$id ${DOM0_ARGUMENTS:-}"
 
   local ports="hostfwd=tcp:127.0.0.1:$((BASE_PORT + id))-:22,hostfwd=tcp:127.0.0.1:$((BASE_PORT + 100 + id))-10.77.0.$id:4443"
 

@@ -79,6 +79,7 @@ pack() {
   install -D --strip "$program" "$into/bin/ovm"
   install -D -m 644 -t "$into/lib/systemd/system" $deploy/ovm-{agent,guests,lease-holder}.service
   install -D -m 644 $deploy/debian/ovm.rules "$into/lib/udev/rules.d/55-ovm.rules"
+  install -D -t "$into/lib/ovm" $deploy/debian/{is-guest-disk,hide-guest-disks}
 }
 restart_agent() { in_dom0 "-$1" "systemctl kill ovm-lease-holder || true; systemctl restart ovm-agent"; }
 restart_witness() {
