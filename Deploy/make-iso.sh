@@ -50,7 +50,12 @@ make_system() {
   rm -f "$cache"/system-*
   cp "$package" "$root/tmp/ovm.deb"
   printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+  # By default, the ramdisk gets AMD's microcode only on a computer with such a CPU. Our package makes the ramdisk again.
+  echo AMD64UCODE_INITRAMFS=early >>"$root/etc/default/amd64-microcode"
   in_root apt-get install -y -qq --no-install-recommends /tmp/ovm.deb >"$work/apt.log" 2>&1 || { cat "$work/apt.log" >&2; exit 1; }
+  for maker in AuthenticAMD GenuineIntel; do
+    grep -qaF "kernel/x86/microcode/$maker.bin" "$root"/boot/initrd.img-* || { echo "The ramdisk has no microcode for $maker." >&2; exit 1; }
+  done
   cd "$root"
   # The settings of this computer, and the rest of the build.
   rm -rf tmp/* usr/sbin/policy-rc.d etc/{apt/apt.conf.d,dpkg/dpkg.cfg.d}/99mmdebstrap etc/{hostname,resolv.conf,apt/sources.list} \

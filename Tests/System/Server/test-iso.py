@@ -109,7 +109,9 @@ class Test:
         checks = re.findall(r"(?m)^(\w[\w-]*) +(\w+)", self.shell(server, "ovm doctor --no-headers || true"))
         # The network has no time server.
         expect({name for name, result in checks if result == "failed"} - {"clock"}, set())
-        expect(("xen", "passed") in checks, True)
+        expect({("xen", "passed"), ("boot-options", "passed"), ("guest-disks", "passed")} <= set(checks), True)
+        firmware = "cd /lib/firmware; ls -L intel/ice/ddp/ice.pkg cxgb4/t6fw.bin"
+        expect(self.shell(server, firmware).split(), ["cxgb4/t6fw.bin", "intel/ice/ddp/ice.pkg"])
         logs = server.console() + self.shell(server, "journalctl")
         expect([PASSWORD in logs, "ovm1." in logs], [False, False])
 
