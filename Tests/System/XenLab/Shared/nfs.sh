@@ -1,7 +1,8 @@
 # NFS-Ganesha, and Samba beside it. README.md of the laboratory describes the functions of a kind.
 address=nfs://$filer/vms
 options=()
-own_parts="exports smb"
+own_parts="exports smb contents"
+. "$lab/Shared/contents.sh"
 . "$lab/Shared/changes.sh"
 
 storage_create() {
