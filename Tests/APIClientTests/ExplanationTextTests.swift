@@ -25,7 +25,7 @@ struct ExplanationTextTests {
     @Test("a check repeats the warnings of the pool")
     func longPause() {
         var check = MigrationCheckDocument(vm: "web01", from: "alpha", chosen: "beta", isLive: true, blockedReason: nil, servers: [])
-        check.warnings = ["It can pause."]
+        check.warnings = [FindingDocument(cause: "It can pause.", code: "migration-may-pause-long")]
 
         #expect(ExplanationText.text(of: check).note == "web01 can migrate from alpha to beta while it runs. It can pause.")
     }

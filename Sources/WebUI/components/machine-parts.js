@@ -4,7 +4,7 @@ import { act, dismiss, mainAction, requestOf } from "../base/actions.js";
 import { get, part, withReason } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
-import { machineStatus } from "../base/words.js";
+import { machineStatus, withRemedy } from "../base/words.js";
 import { Button, ProblemBox, useReading } from "./basics.js";
 import { ReasonField, attempt } from "./confirmation.js";
 import { Check, Dialog, Field } from "./dialog.js";
@@ -117,7 +117,7 @@ export function MigrateDialog({ machine, onClose }) {
         ${value && html`
           ${!value.blockedReason && html`
             <p class="note">${value.isLive ? "It keeps running while it moves." : "The guest is suspended while it moves."}</p>
-            ${(value.warnings ?? []).map((warning) => html`<p class="note">${warning}</p>`)}
+            ${(value.warnings ?? []).map(({ cause, remedy }) => html`<p class="note">${withRemedy(cause, remedy)}</p>`)}
           `}
           ${(value.repository || repository || !value.chosen) && repositories.length > 1 && html`
             <${Field}

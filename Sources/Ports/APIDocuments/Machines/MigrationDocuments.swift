@@ -47,7 +47,7 @@ package struct MigrationCheckDocument: APIObject {
     package var from: String
     package var chosen: String?
     package var isLive: Bool
-    package var warnings: [String]?
+    package var warnings: [FindingDocument]?
     package var disks: [String]?
     package var repository: String?
     package var blockedReason: String?

@@ -54,7 +54,7 @@ package enum ExplanationText {
         return """
             \(check.vm) can migrate from \(check.from) to \(chosen)\
             \(check.isLive ? " while it runs" : ", but the guest would be paused for the whole migration").\
-            \(disks(of: check).map { " \($0)" } ?? "")\((check.warnings ?? []).map { " \($0)" }.joined())
+            \(disks(of: check).map { " \($0)" } ?? "")\((check.warnings ?? []).map { " \($0.whole)" }.joined())
             """
     }
 

@@ -56,8 +56,7 @@ struct MigrationHandlers: Handlers {
                 (check.blockedReason, check.remedy) = (cause, remedy)
             }
             if outlook.isLive, let warning = MachineWarnings(machine: machine, state: state).ofLongPause(bandwidth: nil) {
-                let shown = warning.shown
-                check.warnings = shown.sentence.map { [$0.followed(by: shown.remedy)] }
+                check.warnings = [FindingDocument(warning)]
             }
             check.repository = outlook.disks?.repository.name.text
             check.disks = outlook.disks.map { $0.volumes.compactMap { state.volume($0.id)?.name.text } }
