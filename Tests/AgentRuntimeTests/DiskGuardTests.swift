@@ -6,6 +6,41 @@ import Testing
 
 @testable import AgentRuntime
 
+/// Its cipher text is a tag of zeros, and the plain text backwards.
+private struct MirrorKey: SecretPort {
+    var canSeal: Bool { true }
+
+    func seal(_ plain: [UInt8], as kind: SecretKind) -> SealedSecret? {
+        SealedSecret(kind: kind, body: [UInt8](repeating: 0, count: SealedSecret.tagBytes) + plain.reversed())
+    }
+
+    func open(_ secret: SealedSecret) -> [UInt8]? { Array(secret.body.dropFirst(SealedSecret.tagBytes).reversed()) }
+    func envelope(for request: [UInt8]) -> [UInt8]? { nil }
+}
+
+@Suite("The first connection to new storage")
+struct FirstConnectionTests {
+    @Test("the storage gets the plain secret, and never the cipher text", arguments: [true, false])
+    func opensSecret(hasKey: Bool) async throws {
+        let scene = try LUNScene()
+        if hasKey { scene.facts.withLock { $0.secrets = MirrorKey() } }
+        let place = RepositoryPlace(kind: .san, location: "36b", identity: UniqueIdentifier(high: 7, low: 7))
+        let source = try #require(StorageSource(address: "san:36b", portals: ["array"], user: "ovm", secret: "twelve-signs"))
+        var definition = RepositoryDefinition(name: try #require(RepositoryName("second")), place: place)
+        definition.source = MirrorKey().sealed(source)
+        guard case .done(.task(let job)) = scene.apply(.addRepository(definition)) else { throw FakePast.Unexpected() }
+        let disks = DiskGuard(server: LUNScene.server, pool: scene, volumes: scene)
+        let call = OutsideCall.store(StorageAttempt(job: job, number: 1), .prepare(place), cancellation: AsyncStream { $0.finish() })
+
+        let isRefused = await disks.refusal(of: call) != nil
+
+        let sources = scene.facts.withLock { $0.connections.map(\.source) }
+        #expect(definition.source != source)
+        #expect(isRefused != hasKey)
+        #expect(sources == (hasKey ? [source] : []))
+    }
+}
+
 @Suite("A start on shared block storage")
 struct DiskGuardTests {
     private func mayStart(_ domain: DomainSpecification, in scene: LUNScene) async -> Bool {

@@ -19,6 +19,8 @@ final class LUNScene: PoolGateway, VolumePort {
         var uses: [VolumeUse] = []
         /// Whether an activation waits for its cancellation.
         var hangs = false
+        var secrets: any SecretPort = NoSecretKey()
+        var connections: [StorageConnection] = []
     }
 
     static let server = ServerID(1)
@@ -84,6 +86,8 @@ final class LUNScene: PoolGateway, VolumePort {
 
     // MARK: The pool
 
+    var secrets: any SecretPort { facts.withLock { $0.secrets } }
+
     func context() -> AnswerContext {
         AnswerContext(
             answeredBy: Self.server, mastership: MastershipStatus(isMaster: true, master: Self.server, term: Term(1)), index: .zero,
@@ -121,6 +125,8 @@ final class LUNScene: PoolGateway, VolumePort {
     func transferMastership(to target: ServerID?) {}
 
     // MARK: The storage
+
+    func connect(_ connection: StorageConnection) async throws(ConnectionFailure) { facts.withLock { $0.connections.append(connection) } }
 
     func activate(_ volume: VolumePlace, for use: VolumeUse) async throws(VolumeError) {
         facts.withLock { $0.uses.append(use) }

@@ -58,7 +58,8 @@ struct DiskGuard: Sendable {
     /// Connects the storage of a new repository, if it has a source. Returns the cause of a failure.
     private func connect(_ place: RepositoryPlace) async -> Message? {
         let answer = await pool.read(.stale) { state, _ in state.repositories.values.first { $0.place == place }?.connection }
-        guard case .value(let connection?, _) = answer else { return nil }
+        guard case .value(let sealed?, _) = answer else { return nil }
+        guard let connection = pool.secrets.opened(sealed) else { return .secretsCannotBeOpened }
         do throws(ConnectionFailure) { try await volumes.connect(connection) } catch {
             return error.message(address: connection.source.description)
         }
