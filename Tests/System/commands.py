@@ -39,6 +39,9 @@ class Commands:
                 shell = ["setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", *shell]
             process = subprocess.Popen(shell, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, process_group=0)
         self._running.add(process)
+        # A signal may have come while the command began.
+        if self.is_stopped:
+            self._signal(process, signal.SIGINT)
         try:
             return process.wait(limit_seconds)
         except subprocess.TimeoutExpired:

@@ -59,7 +59,7 @@ class AllSuites(unittest.TestCase):
         self.assertEqual(self.run_all(), (1, [], {"a": "not built"}))
 
     def test_it_goes_on_after_an_interruption(self):
-        self.define(a="true", b="[ -e .build/again ] || { touch .build/again; kill -TERM $PPID; }", c="true")
+        self.define(a="true", b="[ -e .build/again ] || { touch .build/again; kill -TERM $PPID; tail -f /dev/null; }", c="true")
         self.assertEqual(self.run_all(), (1, ["a", "b"], {"a": "passed"}))
         self.assertEqual(self.run_all(), (0, ["b", "c"], {"a": "passed", "b": "passed", "c": "passed"}))
         self.assertEqual(self.run_all()[:2], (0, []))
@@ -78,7 +78,7 @@ class AllSuites(unittest.TestCase):
         self.assertEqual(self.run_all()[:2], (0, ["b"]))
 
     def test_a_suite_is_due_after_a_run_without_a_result(self):
-        self.define(a="[ ! -e .build/broken ]", b="[ ! -e .build/hangs ] || kill -TERM $PPID")
+        self.define(a="[ ! -e .build/broken ]", b="[ ! -e .build/hangs ] || { kill -TERM $PPID; tail -f /dev/null; }")
         self.run_all()
         for name, arguments in ("broken", ["--show", "a"]), ("hangs", ["b"]):
             (self.root / ".build" / name).touch()
