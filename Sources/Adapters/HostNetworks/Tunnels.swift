@@ -27,7 +27,8 @@ struct Underlay {
         "udp dport \(port) @th,96,24 { \(identifiers.sorted().map(String.init).joined(separator: ", ")) }"
     }
 
-    /// The table that admits only packets from WireGuard to the tunnels. A server that routes must not encrypt a stranger's packet.
+    /// The table that keeps the packets of the tunnels inside WireGuard. They would take the default route while its device is down.
+    /// A server that routes must not encrypt a stranger's packet.
     static func encryptedRules(identifiers: Set<Int>) -> StampedRules {
         StampedRules(
             template: """
@@ -35,6 +36,10 @@ struct Underlay {
                  chain guard {
                   type filter hook input priority -10;
                   \(packets(with: identifiers)) iifname != "\(WireGuardDevice.name)" drop \(StampedRules.mark)
+                 }
+                 chain leaving {
+                  type filter hook output priority -10;
+                  ip daddr \(WireGuardDevice.subnet)/\(WireGuardDevice.prefixLength) oifname != { "lo", "\(WireGuardDevice.name)" } drop
                  }
                  chain routed {
                   type filter hook forward priority -10;
@@ -103,7 +108,7 @@ struct TunnelEnds {
         options = underlay.local == nil && underlay.version == .v4 ? "" : " local \(underlay.local ?? IPAddress(underlay.version, 0))"
     }
 
-    /// With `dev`, no packet can take another route, and the tunnel ends with the device of WireGuard.
+    /// With `dev`, the tunnel ends with the device of WireGuard.
     init(encrypted plan: TunnelPlan) {
         let own: IPAddress = WireGuardDevice.address(of: plan.own)
         version = .v4
