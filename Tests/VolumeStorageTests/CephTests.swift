@@ -128,7 +128,8 @@ struct CephTests {
             try send(1, to: old)
 
             if let operation {
-                #expect(await world.second.perform(operation, as: attempt(UInt64(index) + 5), progress: { _ in }).cause == nil)
+                let cause = await world.second.perform(operation, as: attempt(UInt64(index) + 5), progress: { _ in }).cause
+                #expect(cause == nil, "use \(index)")
             } else {
                 await (try world.second.capture(CaptureRequest(disks: [.volume(web)], isRunning: false))).end(.release)
             }
