@@ -14,7 +14,8 @@ storage_create() {
 NFS_CORE_PARAM { Enable_NLM = false; Enable_RQUOTA = false; Mount_Path_Pseudo = true; }
 NFSv4 { Only_Numeric_Owners = true; }
 EXPORT { Export_Id = 1; Path = "$store/vms"; Pseudo = /vms; Access_Type = RW; Squash = No_Root_Squash; FSAL { Name = VFS; } }
-EXPORT { Export_Id = 2; Path = "$store/three"; Pseudo = /three; Access_Type = RW; Squash = No_Root_Squash; FSAL { Name = VFS; } }
+EXPORT { Export_Id = 2; Path = "$store/three"; Pseudo = /three; Protocols = 3, 4; Access_Type = RW; Squash = No_Root_Squash;
+  FSAL { Name = VFS; } }
 EXPORT { Export_Id = 3; Path = "$store/squashed"; Pseudo = /squashed; Access_Type = RW; Squash = Root_Squash; FSAL { Name = VFS; } }
 CONFIGURATION
   daemon rpcbind rpcbind -f
