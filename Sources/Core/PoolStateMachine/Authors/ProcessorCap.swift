@@ -8,7 +8,7 @@ package enum ProcessorCap {
     /// The limit in hundredths of one CPU. Nil if the text has none that Xen would get.
     package static func of(_ configuration: String) -> Int? {
         // Most texts lack the key, and a search costs less than the parser.
-        guard configuration.utf8.firstRange(of: key.utf8) != nil else { return nil }
+        guard configuration.contains(bytes: Array(key.utf8)) else { return nil }
         let settings: DomainSettings
         do { settings = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings } catch { return nil }
         guard let value: SettingValue = settings.others.last(where: { $0.key == key })?.value else { return nil }

@@ -47,10 +47,12 @@ extension String {
     }
 
     /// Whether the text may have a sealed word. This is much faster than a search for its secrets.
-    package var mayHaveSealedWords: Bool {
+    package var mayHaveSealedWords: Bool { contains(bytes: SealedSecret.marker) }
+
+    /// The generic search of the standard library needs hundreds of instructions for each byte.
+    func contains(bytes word: [UInt8]) -> Bool {
         let bytes: [UInt8] = Array(utf8)
-        let marker: [UInt8] = SealedSecret.marker
-        return bytes.indices.contains { bytes[$0] == marker[0] && bytes[$0...].starts(with: marker) }
+        return bytes.indices.contains { bytes[$0] == word.first && bytes[$0...].starts(with: word) }
     }
 }
 

@@ -110,22 +110,34 @@ private struct SecretFinder {
                 parser.scanner.advance(quotes)
                 return
             }
+            guard byte == UInt8(ascii: "\\") else {
+                readPlainBytes(before: quote)
+                continue
+            }
             let start = parser.scanner.index
             var decoded: [UInt8] = []
-            if byte == UInt8(ascii: "\\") {
-                do throws(DomainConfigurationError) {
-                    try parser.parseEscape(
-                        isRaw: prefix.contains(UInt8(ascii: "r")), isUnicode: prefix.contains(UInt8(ascii: "u")), into: &decoded)
-                } catch {
-                    // An escape with a mistake can still be a part of a password.
-                    decoded = [byte]
-                }
-            } else {
+            do throws(DomainConfigurationError) {
+                try parser.parseEscape(
+                    isRaw: prefix.contains(UInt8(ascii: "r")), isUnicode: prefix.contains(UInt8(ascii: "u")), into: &decoded)
+            } catch {
+                // An escape with a mistake can still be a part of a password.
                 decoded = [byte]
-                parser.scanner.advance()
             }
             append(decoded, from: ConfigurationSecret(range: start..<parser.scanner.index, place: .string))
         }
+    }
+
+    /// Reads one byte of a string, and all that follow up to a quote, an escape or the end of the line.
+    private mutating func readPlainBytes(before quote: UInt8?) {
+        let start: Int = parser.scanner.index
+        parser.scanner.advance()
+        while let byte = parser.scanner.current, byte != quote, byte != UInt8(ascii: "\\"), byte != UInt8(ascii: "\n") {
+            parser.scanner.advance()
+        }
+        let range: Range<Int> = start..<parser.scanner.index
+        let origins: [ConfigurationSecret?] = range.map { ConfigurationSecret(range: $0..<$0 + 1, place: .string) }
+        values[key, default: Value()].bytes += parser.scanner.bytes[range]
+        values[key, default: Value()].origins += origins
     }
 
     private mutating func append(_ bytes: [UInt8], from origin: ConfigurationSecret?) {
