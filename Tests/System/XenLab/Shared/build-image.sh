@@ -14,7 +14,7 @@ esac
 make_debian=$lab/../../../Deploy/make-debian.sh
 packages=systemd-sysv,udev,dbus,kmod,procps,iproute2,socat,busybox-static,xen-utils-$xen,nftables,e2fsprogs,libsqlite3-0,qemu-utils
 packages+=,bubblewrap,zstd,xorriso,restic,openssh-client,fuse3,nbd-client,dnsmasq-base,ethtool
-packages+=,nfs-common,cifs-utils,smbclient,open-iscsi,multipath-tools,lvm2,ceph-common,mdadm,thin-provisioning-tools
+packages+=,nfs-common,netbase,cifs-utils,smbclient,open-iscsi,multipath-tools,lvm2,ceph-common,mdadm,thin-provisioning-tools
 cache=$SHARED_CACHE
 digest() { cat "$@" | sha256sum | cut -c1-12; }
 debian=$cache/debian-$(digest <(echo $packages) <(grep -E '^(linux-image|xen-)' "$IMAGE/packages"))
