@@ -23,7 +23,6 @@ extension VirtualMachine {
 
 private func ownBootFiles(in configuration: String) -> [String] {
     // Few machines have one, and parsing takes much longer than this search.
-    let bytes: [UInt8] = Array(configuration.utf8)
-    guard ["kernel", "ramdisk"].contains(where: { bytes.firstRange(of: $0.utf8) != nil }) else { return [] }
+    guard ["kernel", "ramdisk"].contains(where: { configuration.contains(bytes: Array($0.utf8)) }) else { return [] }
     do { return try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings.ownBootFiles } catch { return [] }
 }
