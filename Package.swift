@@ -127,7 +127,9 @@ let adapters: [Target] = [
         "SimulatedHost", layer: "Adapters",
         mayImport: [
             "AgentPorts", "PoolModel", "AgentCore", "Leases", "VMConfigFile", "ConsoleStreams", "NetworkPorts", "NIOCore", "NIOPosix",
+            "SelfTestGuest",
         ]),
+    module("SelfTestGuest", layer: "Adapters", mayImport: ["AgentPorts", "PoolModel", "VMConfigFile", "SystemBasics"]),
     module("HostNetworks", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
     module("SeedImages", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
     module("ServerEnvironment", layer: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics", "CLinuxFiles"]),
@@ -149,7 +151,7 @@ let adapters: [Target] = [
         "XenAdapter", layer: "Adapters",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "ConsoleStreams", "CXenLight", "Logging",
-            "NIOCore", "NIOPosix", "SystemBasics", "CXenControl", "Leases",
+            "NIOCore", "NIOPosix", "SystemBasics", "CXenControl", "Leases", "SelfTestGuest",
         ], settings: xenHeaders),
     module(
         "LeaseDevices", layer: "Adapters",

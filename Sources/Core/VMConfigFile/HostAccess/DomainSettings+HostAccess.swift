@@ -132,6 +132,9 @@ extension DomainSettings {
 
 /// The files that Xen installs on a server.
 package enum XenFile {
+    /// This value of `kernel` boots the guest of the self-test, which each server builds from its own files.
+    package static let selfTestKernel: String = "ovm-self-test"
+
     private static let kernels = [
         "hvmloader", "xen-shim", "pvgrub32.bin", "pvgrub64.bin", "pv-grub-x86_32.gz", "pv-grub-x86_64.gz",
     ]
@@ -141,7 +144,7 @@ package enum XenFile {
 
     /// Whether this is one of Xen's own kernels: the firmware of hvm machines, a PV shim, or a boot loader that runs inside the machine.
     static func isKernel(_ path: String) -> Bool {
-        path == "hvmloader" || grubImages.contains(path) || kernels.contains { isInstalled(path, "boot", $0) }
+        path == "hvmloader" || path == selfTestKernel || grubImages.contains(path) || kernels.contains { isInstalled(path, "boot", $0) }
     }
 
     /// Whether this is Xen's `pygrub`, at its place in any release.
