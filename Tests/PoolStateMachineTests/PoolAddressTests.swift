@@ -25,6 +25,24 @@ struct PoolAddressTests {
         #expect(scene.state.settings == PoolSettings())
     }
 
+    @Test("the migration network is a subnet in which two servers can have addresses")
+    func setsMigrationNetwork() throws {
+        var scene = try PoolScene()
+        func command(_ text: String) -> PoolCommand {
+            var change = PoolSettingsChange()
+            change.migrationNetwork = text
+            return .changeSettings(change)
+        }
+
+        for text in ["10.0.1.5/24", "10.0.1.5", "10.0.1.0/33", "0.0.0.0/0", "127.0.0.0/8", "224.0.0.0/4", "fe80::/64", "::/0", "storage"] {
+            expectRefused(scene.apply(command(text)), .invalidValue)
+        }
+        for text in ["10.0.1.0/24", "10.0.1.0/31", "fd01::/64", ""] {
+            _ = scene.apply(command(text))
+            #expect(scene.state.settings.migrationNetwork?.description ?? "" == text)
+        }
+    }
+
     @Test("no guest and no new server gets the address")
     func reserves() throws {
         var scene = try PoolScene()

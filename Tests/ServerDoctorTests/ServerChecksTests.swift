@@ -16,7 +16,7 @@ struct ServerChecksTests {
         let results = await fake.run(repositories: [try fake.repository("main", 1)])
 
         #expect(results.allSatisfy { $0.status == .passed }, "\(results)")
-        #expect(Set(results.map(\.check)) == Set(ServerCheck.allCases).subtracting([.ports]))
+        #expect(Set(results.map(\.check)) == Set(ServerCheck.allCases).subtracting([.ports, .migrationNetwork]))
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(fake.root)/main") == [".ovm-repository"])
     }
 
@@ -171,7 +171,7 @@ struct ServerChecksTests {
 
         schedule.record([.passed(.bridge, "")], of: [.bridge], at: later, repositories: [])
         let due = schedule.due(at: later + CheckSchedule.retry, repositories: [])
-        #expect(schedule.failures.isEmpty && due == [.dhcp, .tunnels, .storage])
+        #expect(schedule.failures.isEmpty && due == [.mirrors, .dhcp, .tunnels, .storage])
     }
 
     @Test("a costly check that keeps failing runs less and less often, until it has passed")

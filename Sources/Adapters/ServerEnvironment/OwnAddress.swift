@@ -6,8 +6,11 @@ import Glibc
 package enum OwnAddress {
     /// Returns `name` if its first address is no loopback address. Otherwise returns an IPv4 address of this server, if there is one.
     package static func choose(for name: String) -> String {
-        choose(for: name, resolved: resolve(name), others: [routed()].compactMap(\.self) + interfaces())
+        choose(for: name, resolved: resolve(name), others: [routed()].compactMap(\.self) + interfaces(of: [AF_INET]))
     }
+
+    /// The IPv4 and IPv6 addresses of the interfaces that are up.
+    package static func all() -> [String] { interfaces(of: [AF_INET, AF_INET6]) }
 
     /// - Parameters:
     ///   - resolved: the first address of the name, as a number. Nil if the name is unknown.
@@ -48,16 +51,15 @@ package enum OwnAddress {
         }
     }
 
-    /// The IPv4 addresses of the interfaces that are up.
-    private static func interfaces() -> [String] {
+    private static func interfaces(of families: [Int32]) -> [String] {
         var list: UnsafeMutablePointer<ifaddrs>?
         guard getifaddrs(&list) == 0, let list else { return [] }
         defer { freeifaddrs(list) }
         return sequence(first: list.pointee) { $0.ifa_next?.pointee }.compactMap { entry in
-            guard entry.ifa_flags & UInt32(IFF_UP) != 0, let address = entry.ifa_addr, address.pointee.sa_family == AF_INET else {
-                return nil
-            }
-            return text(address, socklen_t(MemoryLayout<sockaddr_in>.size))
+            guard entry.ifa_flags & UInt32(IFF_UP) != 0, let address = entry.ifa_addr else { return nil }
+            let family: Int32 = Int32(address.pointee.sa_family)
+            guard families.contains(family) else { return nil }
+            return text(address, socklen_t(family == AF_INET ? MemoryLayout<sockaddr_in>.size : MemoryLayout<sockaddr_in6>.size))
         }
     }
 

@@ -84,6 +84,7 @@ extension WireChangeSettings {
         if let isOn = change.requiresSecondFactor { requiresSecondFactor = isOn }
         if let text = change.address { address = text }
         if let text = change.addressName { addressName = text }
+        if let text: String = change.migrationNetwork { migrationNetwork = text }
         if let wanted = change.availability { availability = WireAvailabilityChange(wanted) }
         if let chosen = change.voters { voters = .with { $0.servers = chosen.map { WireField.text($0) } } }
     }
@@ -100,6 +101,7 @@ extension WireChangeSettings {
         if hasRequiresSecondFactor { change.requiresSecondFactor = requiresSecondFactor }
         if hasAddress { change.address = address }
         if hasAddressName { change.addressName = addressName }
+        if hasMigrationNetwork { change.migrationNetwork = migrationNetwork }
         return change
     }
 }

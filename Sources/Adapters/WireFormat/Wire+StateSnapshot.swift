@@ -33,6 +33,7 @@ extension WirePoolStateSnapshot {
         chosenVoters = parts.settings.voters.map(\.number)
         if let own = parts.settings.address { address = own.description }
         if let name = parts.settings.addressName { addressName = name }
+        if let subnet: Subnet = parts.settings.migrationNetwork { migrationNetwork = subnet.description }
         if let report = parts.addressReport { addressReport = WireAddressReport(report) }
         if parts.secretKeys != SecretKeys() { secretKeys = WireSecretKeys(parts.secretKeys) }
         if let web = parts.authority.web { webCertificate = WireWebCertificate(web) }
@@ -86,6 +87,9 @@ extension WirePoolStateSnapshot {
         }
         if hasAddress { parts.settings.address = try WireField.present(PoolAddress(address), "snapshot.address") }
         if hasAddressName { parts.settings.addressName = addressName }
+        if hasMigrationNetwork {
+            parts.settings.migrationNetwork = try WireField.present(Subnet(migrationNetwork), "snapshot.migration_network")
+        }
         if hasAddressReport { parts.addressReport = try addressReport.model() }
         if hasSecretKeys { parts.secretKeys = try secretKeys.model() }
         if hasWebCertificate { parts.authority.web = try webCertificate.model() }

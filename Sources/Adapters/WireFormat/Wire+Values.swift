@@ -125,6 +125,7 @@ extension WireFacts {
         initiator = facts.connections.initiator
         chargesOverhead = facts.chargesOverhead
         tunnelKey = Data(facts.tunnelKey)
+        if let address: IPAddress = facts.migrationAddress { migrationAddress = address.description }
         devices = facts.devices.map { WireHostDevice($0) }
         connections = facts.connections.reports.map { WireConnectionReport($0) }
         failedChecks = facts.failedChecks.codes
@@ -168,6 +169,7 @@ extension WireFacts {
         facts.devices = try devices.converted { (wire) throws(WireError) in try wire.model() }
         guard tunnelKey.isEmpty || tunnelKey.count == NetworkLimits.tunnelKeyBytes else { throw .outOfRange("facts.tunnel_key") }
         facts.tunnelKey = [UInt8](tunnelKey)
+        if hasMigrationAddress { facts.migrationAddress = try WireField.present(IPAddress(migrationAddress), "facts.migration_address") }
         let faults = try networkFaults.converted { (wire) throws(WireError) in
             NetworkFault(network: try WireField.networkName(wire.network), cause: wire.cause)
         }

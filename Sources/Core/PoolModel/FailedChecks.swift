@@ -15,6 +15,8 @@ package struct FailedChecks: Hashable, Sendable {
     package static let unusableDisk = "data-directory-unusable"
     package static let wrongClock = "clock-wrong"
     package static let inactiveHolder = "lease-holder-inactive"
+    package static let missingMigrationAddress: String = "migration-address-missing"
+    package static let silentMigrationNetwork: String = "migration-network-silent"
 
     package init(codes: [String] = [], repositories: [UniqueIdentifier] = [], silent: [UniqueIdentifier] = []) {
         self.codes = Set(codes).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }

@@ -32,6 +32,8 @@ package struct PoolSettings: Hashable, Sendable {
     package var address: PoolAddress?
     /// A DNS name of `address`, in lower case.
     package var addressName: String?
+    /// Migrations use the addresses that the servers have in this subnet.
+    package var migrationNetwork: Subnet?
     /// The index of the last change. Zero before the first change.
     package var changedAt = LogIndex.zero
 

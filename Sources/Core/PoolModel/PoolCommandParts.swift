@@ -302,6 +302,8 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package var address: String?
     /// An empty text removes the name.
     package var addressName: String?
+    /// The subnet for migrations as `ADDRESS/PREFIX`. An empty text removes it.
+    package var migrationNetwork: String?
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil,

@@ -123,6 +123,9 @@ extension PoolCommand {
         case .createRule(let rule) where rule.scope != nil || rule.formerAuthor != nil: 2
         case .rule(_, .change(let change)) where change.scope != nil: 2
         case .createMachine(let machine) where machine.authors != nil: 2
+        case .changeSettings(let change) where change.migrationNetwork != nil: 2
+        case .serverFacts(_, _, let facts) where facts.migrationAddress != nil: 2
+        case .hello(let hello) where hello.facts.migrationAddress != nil: 2
         case .serverFacts(_, _, let facts) where !facts.tunnelKey.isEmpty: 2
         case .hello(let hello) where !hello.facts.tunnelKey.isEmpty: 2
         case .serverFacts(_, _, let facts) where facts.chargesOverhead: 2

@@ -114,6 +114,8 @@ package struct ServerFacts: Hashable, Sendable {
     package var chargesOverhead: Bool = false
     /// The public key with which the server carries private networks: `NetworkLimits.tunnelKeyBytes` bytes, or none.
     package var tunnelKey: [UInt8] = []
+    /// The address in the pool's migration network at which the agent listens too, on the port of its peer address.
+    package var migrationAddress: IPAddress?
 
     package init(
         totalMemory: Mebibytes, reservedMemory: Mebibytes, processors: Int, cards: [NetworkInterfaceCard], bridges: [NetworkBridge],
@@ -142,7 +144,7 @@ package struct ServerFacts: Hashable, Sendable {
         }
         let roots = storageRoots.reduce(connections.listedBytes) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
         let devices = devices.reduce(0) { $0 + $1.label.utf8.count + 5 * perItem }
-        let equipment = cards + bridges + roots + devices + tunnelKey.count
+        let equipment = cards + bridges + roots + devices + tunnelKey.count + (migrationAddress == nil ? 0 : 2 * perItem)
         return equipment + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
             + (repositories.count * 2 + failedChecks.listedRepositories) * perItem
             + failedChecks.codes.reduce(0) { $0 + $1.utf8.count + perItem }

@@ -70,6 +70,7 @@ extension PoolState {
         others?.chargesOverhead = facts.chargesOverhead
         // Networks have their own events.
         others?.tunnelKey = facts.tunnelKey
+        others?.migrationAddress = facts.migrationAddress
         others = others?.offering(facts.bridges, except: facts.networkFaults)
         if others != facts { noteFacts(of: server, facts, missing) }
         storage.assignWaitingJobs(surroundings, &context)

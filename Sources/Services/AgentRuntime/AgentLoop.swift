@@ -89,6 +89,7 @@ package actor AgentLoop {
             group.addTask { await self.followHolder() }
             group.addTask { await self.readFacts() }
             group.addTask { await self.wantFactsAgain() }
+            group.addTask { await self.followMigrationNetwork() }
             group.addTask { await self.useCertificates() }
             group.addTask { await self.diskGuard?.watch() }
             group.addTask { await self.diskGuard?.activation.follow() }
@@ -386,6 +387,10 @@ package actor AgentLoop {
         for await status in holder.statuses() { submit(.holderReported(status)) }
     }
 
+    private nonisolated func followMigrationNetwork() async {
+        await ports.migrationNetwork?.run(in: self) { self.refreshFacts() }
+    }
+
     private nonisolated func useCertificates() async {
         for await certificate in certificates { await ports.authority.useCertificate(certificate) }
     }
@@ -406,7 +411,7 @@ package actor AgentLoop {
                 var failed = ports.checks?.failedChecks(with: places) ?? .none
                 if ports.poolClock?.isOwnClockWrong == true { failed = failed.adding(FailedChecks.wrongClock) }
                 facts.failedChecks = failed.adding(silent: ports.volumes?.silent(among: places) ?? [])
-                submit(.factsRead(facts))
+                submit(.factsRead(ports.migrationNetwork?.completing(facts) ?? facts))
             } catch {
                 // The facts stay as they were. The listing fails too, and the operator learns of it from there.
                 continue

@@ -25,6 +25,8 @@ package struct AgentPortSet: Sendable {
     package var writes: (any WriteRecordPort)?
     /// Nil if this server has no storage that can be shared.
     package var marks: (any RepositoryMarkPort)?
+    /// Nil if migrations always use the peer addresses.
+    package var migrationNetwork: MigrationNetworkKeeper?
     /// Nil if this agent writes secrets as they are.
     package var secrets: SecretKeyring?
     /// Nil if this server has no lease holder. It then protects no machine.

@@ -34,6 +34,7 @@ package struct SavedSettings: Codable, Hashable, Sendable {
     package var requiresSecondFactor: Bool?
     package var address: String?
     package var addressName: String?
+    package var migrationNetwork: String?
     package var alerts: Alerts?
 
     package init() {}
@@ -57,6 +58,7 @@ package struct SavedSettings: Codable, Hashable, Sendable {
         requiresSecondFactor = chosen(\.requiresSecondFactor)
         address = settings.address?.description
         addressName = settings.addressName
+        migrationNetwork = settings.migrationNetwork?.description
         switch (settings.availability.slotChoice, settings.availability.slots) {
         case (.automatic, _), (.named, nil): break
         case (.none, _): slots = .withoutSlots

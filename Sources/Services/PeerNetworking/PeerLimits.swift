@@ -36,6 +36,8 @@ package struct PeerLimits: Hashable, Sendable {
     package var transferMeeting = TransferLimits.meeting
     /// The time after which a transfer without progress is broken.
     package var transferStandstill = TransferLimits.standstill
+    /// The time limit for a test of the migration network, and for connecting there. Other migrations may fill that network.
+    package var probe: Duration = .seconds(5)
     /// The log lines per minute about closed incoming connections. The others are only counted, so that unknown clients cannot fill the
     /// disk.
     package var logLinesPerMinute = 60

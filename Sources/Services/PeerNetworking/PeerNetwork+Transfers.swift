@@ -13,6 +13,9 @@ struct TransferAttempt: Hashable {
     let epoch: PlacementEpoch
     /// See `DomainTransfer.lane`. Only lane 0 counts as a migration.
     var lane = 0
+
+    /// A test of the migration network. The receiver discards its bytes.
+    static let probe: TransferAttempt = TransferAttempt(machine: VirtualMachineID(0), epoch: PlacementEpoch(0), lane: Int(Int32.max))
 }
 
 /// The transfers of this agent.
@@ -53,6 +56,18 @@ extension PeerNetwork: TransferPort {
                 """
             )
         }
+        let attempt: TransferAttempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch, lane: transfer.lane)
+        if let second: String = await provenMigrationAddress(of: peer) {
+            return try await connect(attempt, to: peer, host: second, port: port, within: configuration.limits.probe)
+        }
+        guard !Task.isCancelled else { throw TransferFailure("The migration was cancelled.") }
+        return try await connect(attempt, to: peer, host: host, port: port, within: configuration.limits.connecting)
+    }
+
+    /// Opens the connection of an attempt, and waits until the other end has accepted it.
+    func connect(
+        _ transfer: TransferAttempt, to peer: PeerDescription, host: String, port: Int, within limit: Duration
+    ) async throws(TransferFailure) -> PeerTransferStream {
         let counted = transfer.lane == 0 ? 1 : 0
         guard counted == 0 || board.sending < configuration.limits.transfers else {
             throw TransferFailure(
@@ -62,7 +77,7 @@ extension PeerNetwork: TransferPort {
         let loop = configuration.consoleLoops.next()
         do {
             let (channel, stream, opened) = try await ClientBootstrap(group: loop)
-                .connectTimeout(.nanoseconds(configuration.limits.connecting.wholeNanoseconds))
+                .connectTimeout(.nanoseconds(limit.wholeNanoseconds))
                 .connect(host: host, port: port) { channel in
                     // A name can have several addresses. Each of them gets a channel, and only one channel connects.
                     let opened = channel.eventLoop.makePromise(of: Void.self)
@@ -109,7 +124,7 @@ extension PeerNetwork: TransferPort {
     }
 
     private nonisolated func prepare(
-        _ channel: any Channel, _ transfer: DomainTransfer, to peer: PeerDescription, _ opened: EventLoopPromise<Void>
+        _ channel: any Channel, _ transfer: TransferAttempt, to peer: PeerDescription, _ opened: EventLoopPromise<Void>
     ) throws -> PeerTransferStream {
         let (pool, server) = (configuration.pool.description, peer.server.number)
         try Self.setOptions(ofTransfer: channel, configuration.limits)
@@ -203,6 +218,10 @@ extension PeerNetwork: TransferPort {
         let attempt = TransferAttempt(machine: call.machine, epoch: call.epoch, lane: call.lane)
         let others = connections.values.filter { $0.transfer.map { ($0.lane == 0) == (call.lane == 0) } ?? false }
         connections[id]?.transfer = attempt
+        if attempt == .probe {
+            stream.accept()
+            return stream.discard()
+        }
         // A server has a lane for each disk that it receives, and for each one that it sends.
         guard others.count < configuration.limits.transfers * (call.lane == 0 ? 1 : 2 * PoolLimits.diskPaths) else {
             return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")

@@ -34,13 +34,14 @@ package actor PeerNetwork: PeerPort {
     var latest: [ServerID: PeerConnectionID] = [:]
     /// The migrations from and to this server.
     var board = TransferBoard()
+    var migrationPaths: MigrationPaths = MigrationPaths()
     var lines: LineBudget
     /// The latest message with log entries, and its encoded bytes.
     var latestEntries: (message: PeerMessage, bytes: [UInt8])?
     private(set) var isClosing = false
     /// The latest number of an attempt to connect, or of a connection.
     private(set) var lastNumber: UInt64 = 0
-    private var listener: (any Channel)?
+    private(set) var listener: (any Channel)?
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { eventLoop.executor.asUnownedSerialExecutor() }
 
@@ -69,13 +70,17 @@ package actor PeerNetwork: PeerPort {
     package func listen(receiver: any PeerEventReceiver, consoles: (any ConsoleCallReceiver)? = nil) async throws -> Int {
         self.receiver = receiver
         self.consoles = consoles
+        let channel = try await bind(host: configuration.host, port: configuration.port)
+        if isClosing { channel.close(promise: nil) } else { listener = channel }
+        return channel.localAddress?.port ?? configuration.port
+    }
+
+    func bind(host: String, port: Int) async throws -> any Channel {
         let bootstrap = ServerBootstrap(group: eventLoop)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelInitializer { channel in self.initialize(channel, route: nil) }
-        let channel = try await bootstrap.bind(host: configuration.host, port: configuration.port).get()
-        if isClosing { channel.close(promise: nil) } else { listener = channel }
-        return channel.localAddress?.port ?? configuration.port
+        return try await bootstrap.bind(host: host, port: port).get()
     }
 
     /// Closes all connections and the listener, after all waiting messages were sent. Returns when all sockets are closed.
@@ -84,8 +89,9 @@ package actor PeerNetwork: PeerPort {
         for link in outgoing.values { link.cancelRetry() }
         outgoing = [:]
         endTransfers()
-        let channels = connections.values.map(\.channel) + (listener.map { [$0] } ?? [])
-        listener?.close(promise: nil)
+        let listeners: [any Channel] = [listener, migrationPaths.listener].compactMap { $0 }
+        let channels = connections.values.map(\.channel) + listeners
+        for listener in listeners { listener.close(promise: nil) }
         for id in connections.keys { end(id, .closing) }
         for channel in channels {
             // An error means that the channel is already closed.

@@ -22,6 +22,16 @@ final class PeerTransferStream: TransferStream {
         eventLoop.execute { handler.value.accept() }
     }
 
+    /// Takes all bytes, confirms their end, and closes the stream.
+    func discard() {
+        let promise: EventLoopPromise<[UInt8]?> = eventLoop.makePromise(of: [UInt8]?.self)
+        let handler = handler
+        eventLoop.execute { handler.value.take(promise) }
+        promise.futureResult.whenSuccess { bytes in
+            if bytes == nil { self.close(nil) } else { self.discard() }
+        }
+    }
+
     func read() async throws(TransferFailure) -> [UInt8]? {
         let promise = eventLoop.makePromise(of: [UInt8]?.self)
         let handler = handler

@@ -69,6 +69,7 @@ extension PoolSettingsDocument {
         requireSecondFactor = settings.requiresSecondFactor
         address = settings.address?.description
         addressName = settings.addressName
+        migrationNetwork = settings.migrationNetwork?.description
         capacity = CapacitySettingsDocument(settings.capacity)
         voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }

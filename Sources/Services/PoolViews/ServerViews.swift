@@ -116,6 +116,7 @@ extension ServerFactsDocument {
             domainTypes: facts.domainTypes.map(\.rawValue), hypervisor: facts.hypervisor,
             processor: facts.processor.map { ProcessorDocument($0) },
             slowWriteMilliseconds: facts.slowWriteTime.map { $0.wholeNanoseconds / 1_000_000 })
+        migrationAddress = facts.migrationAddress?.description
     }
 }
 

@@ -7,6 +7,7 @@ package struct LostSettings: Sendable {
     package enum Part: String, CaseIterable, Sendable {
         case general, voters, availability, slots, alerts, address
         case diskPaths = "disk-paths"
+        case migrationNetwork = "migration-network"
         /// It is the last one, because it can end the session that restores the pool.
         case secondFactor = "second-factor"
     }
@@ -52,6 +53,7 @@ package struct LostSettings: Sendable {
             change.addressName = saved.addressName
         case .diskPaths:
             change = PoolSettingsChange(allowedDiskPaths: Array((lost(\.allowedDiskPaths) ?? []).prefix(PoolLimits.allowedDiskPaths)))
+        case .migrationNetwork: change.migrationNetwork = lost(\.migrationNetwork)
         case .secondFactor: change.requiresSecondFactor = lost(\.requiresSecondFactor)
         }
         return change == PoolSettingsChange() ? nil : .changeSettings(change)

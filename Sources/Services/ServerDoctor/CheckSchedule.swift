@@ -10,7 +10,7 @@ struct CheckSchedule {
     private static let longestRetry = Duration.seconds(900)
     /// The time after which a check runs again that has passed or did not apply.
     static let review = Duration.seconds(3_600)
-    /// A disk can fill up within minutes, each new guest can need a DHCP service, and a firewall can close a tunnel.
+    /// A disk can fail or fill up within minutes, each new guest can need a DHCP service, and a firewall can close a tunnel.
     static let shortReview = Duration.seconds(60)
 
     private(set) var failures: [CheckResult] = []
@@ -30,7 +30,7 @@ struct CheckSchedule {
         let hadNoXen = failures.contains { $0.check == .xen }
         failures = failures.filter { !checks.contains($0.check) } + results.filter { $0.status == .failed }
         for check in checks {
-            let review = check == .storage || check == .dhcp || check == .tunnels ? Self.shortReview : Self.review
+            let review = [.storage, .dhcp, .tunnels, .mirrors].contains(check) ? Self.shortReview : Self.review
             let hasFailed = failures.contains { $0.check == check }
             let retry = retries[check] ?? Self.retry
             next[check] = now + (hasFailed ? retry : review)

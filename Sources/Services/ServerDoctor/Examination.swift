@@ -36,7 +36,7 @@ package struct Examination: Sendable {
             results += (pool?.unseen ?? []).map {
                 .failed(.repositoryUnwritable, "No server sees the repository at \($0).", fix: "Mount or connect its storage.")
             }
-            if hypervisor != .witness { results += pool?.connections ?? [] }
+            if hypervisor != .witness { results += (pool?.connections ?? []) + (pool?.migrationNetwork ?? []) }
             if pool == nil { results.append(.skipped(.storage, "The repositories are unknown, because no agent of the pool answers.")) }
         case .noPool:
             results = standardAddresses.compactMap { NetworkAddress($0) }.map(Self.freePort)
@@ -116,6 +116,7 @@ package struct Examination: Sendable {
         let unseen: [String]
         let failedChecks: [FailedCheckDocument]
         let connections: [CheckResult]
+        let migrationNetwork: [CheckResult]
     }
 
     private static func ask(_ file: PoolFile, about server: UInt64) async -> PoolAnswer? {
@@ -138,8 +139,19 @@ package struct Examination: Sendable {
             }
             return PoolAnswer(
                 repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [],
-                connections: connections)
+                connections: connections, migrationNetwork: own.map { migrationNetwork(of: $0) } ?? [])
         }
+    }
+
+    /// Only the agent tests that network. The report adds the agent's failures.
+    private static func migrationNetwork(of server: ServerDocument) -> [CheckResult] {
+        guard !(server.failedChecks ?? []).contains(where: { ServerFault(rawValue: $0.code)?.check == .migrationNetwork }) else {
+            return []
+        }
+        guard let address: String = server.facts?.migrationAddress else {
+            return [.skipped(.migrationNetwork, "The server uses no migration network.")]
+        }
+        return [.passed(.migrationNetwork, "The agent reports no fault of the migration network, in which it has the address \(address).")]
     }
 
     /// Only administrators get the targets. The other checks do not need them.

@@ -2,7 +2,8 @@ package import APIDocuments
 package import PoolModel
 package import ServerEnvironment
 
-/// The checks that `ovm doctor`, bootstrap, join and the agent share. These are all checks but that of the ports.
+/// The checks that `ovm doctor`, bootstrap, join and the agent share. These are all checks but those of the ports and of the
+/// migration network.
 package struct ServerChecks: Sendable {
     private static let needingXen: [ServerCheck] = [.xen, .domain0Memory, .bootOptions, .firmware, .consoleLogs, .shutdown, .leaseHolder]
 
@@ -30,12 +31,12 @@ package struct ServerChecks: Sendable {
     package func run(_ checks: [ServerCheck] = ServerCheck.allCases, repositories: [RepositoryPlace]?) async -> [CheckResult] {
         var xen: ThisServer.Xen?
         var results: [CheckResult] = []
-        for check in checks where check != .ports {
-            if hypervisor == .witness, ![.clock, .storage].contains(check) {
+        for check in checks where check != .ports && check != .migrationNetwork {
+            if hypervisor == .witness, ![.mirrors, .clock, .storage].contains(check) {
                 results.append(.skipped(check, "The server is a witness."))
             } else if hypervisor == .simulated, ![.importSandbox, .storage].contains(check) {
                 results.append(.skipped(check, "The hypervisor is simulated."))
-            } else if hypervisor == .xen, !server.isRoot, ![.bridge, .clock, .storage].contains(check) {
+            } else if hypervisor == .xen, !server.isRoot, ![.mirrors, .bridge, .clock, .storage].contains(check) {
                 results.append(.skipped(check, "The check needs root. Run `sudo ovm doctor`."))
             } else {
                 if xen == nil, Self.needingXen.contains(check) { xen = await host.askXen() }
@@ -53,6 +54,7 @@ package struct ServerChecks: Sendable {
         case (.bootOptions, .running(_, let commandLine)): return [BootChecks(root: server.root, xenCommandLine: commandLine).options()]
         case (.firmware, .running(_, let commandLine)): return [BootChecks(root: server.root, xenCommandLine: commandLine).firmware()]
         case (.guestDisks, _): return [GuestDiskCheck.run(root: server.root)]
+        case (.mirrors, _): return [MirrorCheck(root: server.root).run()]
         case (.consoleLogs, .running): return [await host.consoleLogs()]
         case (.shutdown, .running) where !directory.isFounded: return [.skipped(.shutdown, "The server is in no pool yet.")]
         case (.shutdown, .running): return [await host.shutdown()]
@@ -69,7 +71,7 @@ package struct ServerChecks: Sendable {
             guard let repositories, hypervisor != .witness else { return [own] }
             return [own] + (await storage.repositories(repositories))
         case (.xen, nil), (.domain0Memory, _), (.bootOptions, _), (.firmware, _), (.consoleLogs, _), (.shutdown, _), (.leaseHolder, _),
-            (.ports, _):
+            (.ports, _), (.migrationNetwork, _):
             return [.skipped(check, "The check needs Xen.")]
         }
     }

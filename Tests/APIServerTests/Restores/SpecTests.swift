@@ -412,6 +412,7 @@ struct SpecTests {
         settings.requiresSecondFactor = true
         settings.address = PoolAddress("10.0.0.200/24")
         settings.addressName = "pool.example.org"
+        settings.migrationNetwork = Subnet("10.0.1.0/24")
         let alerts = try AlertSettings().applying(
             AlertSettingsChange(
                 mailTo: ["a@example.org"], mailFrom: "b@example.org", mailServer: "smtps://mail", mailUser: "b", mailPassword: "secret",

@@ -205,6 +205,15 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._tunnelKey = newValue}
   }
 
+  var migrationAddress: String {
+    get {_storage._migrationAddress ?? String()}
+    set {_uniqueStorage()._migrationAddress = newValue}
+  }
+  /// Returns true if `migrationAddress` has been explicitly set.
+  var hasMigrationAddress: Bool {_storage._migrationAddress != nil}
+  /// Clears the value of `migrationAddress`. Subsequent reads from it will return its default value.
+  mutating func clearMigrationAddress() {_uniqueStorage()._migrationAddress = nil}
+
   var devices: [WireHostDevice] {
     get {_storage._devices}
     set {_uniqueStorage()._devices = newValue}
@@ -1013,6 +1022,15 @@ nonisolated struct WireChangeSettings: @unchecked Sendable {
   var hasAddressName: Bool {_storage._addressName != nil}
   /// Clears the value of `addressName`. Subsequent reads from it will return its default value.
   mutating func clearAddressName() {_uniqueStorage()._addressName = nil}
+
+  var migrationNetwork: String {
+    get {_storage._migrationNetwork ?? String()}
+    set {_uniqueStorage()._migrationNetwork = newValue}
+  }
+  /// Returns true if `migrationNetwork` has been explicitly set.
+  var hasMigrationNetwork: Bool {_storage._migrationNetwork != nil}
+  /// Clears the value of `migrationNetwork`. Subsequent reads from it will return its default value.
+  mutating func clearMigrationNetwork() {_uniqueStorage()._migrationNetwork = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -12254,6 +12272,15 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   /// Clears the value of `addressReport`. Subsequent reads from it will return its default value.
   mutating func clearAddressReport() {_uniqueStorage()._addressReport = nil}
 
+  var migrationNetwork: String {
+    get {_storage._migrationNetwork ?? String()}
+    set {_uniqueStorage()._migrationNetwork = newValue}
+  }
+  /// Returns true if `migrationNetwork` has been explicitly set.
+  var hasMigrationNetwork: Bool {_storage._migrationNetwork != nil}
+  /// Clears the value of `migrationNetwork`. Subsequent reads from it will return its default value.
+  mutating func clearMigrationNetwork() {_uniqueStorage()._migrationNetwork = nil}
+
   var networks: WireNetworkState {
     get {_storage._networks ?? WireNetworkState()}
     set {_uniqueStorage()._networks = newValue}
@@ -13405,7 +13432,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0\u{3}tunnel_key\0\u{2}\u{12}devices\0\u{4}\u{14}charges_overhead\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0\u{3}silent_repositories\0\u{4}W\u{3}network_faults\0\u{2}T\u{5}initiator\0\u{1}connections\0\u{3}tunnel_key\0\u{2}\u{12}devices\0\u{4}\u{14}charges_overhead\0\u{4}(migration_address\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -13426,6 +13453,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _initiator: String = String()
     var _connections: [WireConnectionReport] = []
     var _tunnelKey: Data = Data()
+    var _migrationAddress: String? = nil
     var _devices: [WireHostDevice] = []
     var _chargesOverhead: Bool = false
 
@@ -13456,6 +13484,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _initiator = source._initiator
       _connections = source._connections
       _tunnelKey = source._tunnelKey
+      _migrationAddress = source._migrationAddress
       _devices = source._devices
       _chargesOverhead = source._chargesOverhead
     }
@@ -13496,6 +13525,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 622: try { try decoder.decodeSingularBytesField(value: &_storage._tunnelKey) }()
         case 640: try { try decoder.decodeRepeatedMessageField(value: &_storage._devices) }()
         case 660: try { try decoder.decodeSingularBoolField(value: &_storage._chargesOverhead) }()
+        case 700: try { try decoder.decodeSingularStringField(value: &_storage._migrationAddress) }()
         default: break
         }
       }
@@ -13568,6 +13598,9 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._chargesOverhead != false {
         try visitor.visitSingularBoolField(value: _storage._chargesOverhead, fieldNumber: 660)
       }
+      try { if let v = _storage._migrationAddress {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 700)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -13595,6 +13628,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._initiator != rhs_storage._initiator {return false}
         if _storage._connections != rhs_storage._connections {return false}
         if _storage._tunnelKey != rhs_storage._tunnelKey {return false}
+        if _storage._migrationAddress != rhs_storage._migrationAddress {return false}
         if _storage._devices != rhs_storage._devices {return false}
         if _storage._chargesOverhead != rhs_storage._chargesOverhead {return false}
         return true
@@ -14829,7 +14863,7 @@ nonisolated extension WireCapacity: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{2}(address\0\u{3}address_name\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{4}e\u{2}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{4}g\u{5}migration_network\0")
 
   fileprivate class _StorageClass {
     var _capacity: WireCapacity? = nil
@@ -14844,6 +14878,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     var _requiresSecondFactor: Bool? = nil
     var _address: String? = nil
     var _addressName: String? = nil
+    var _migrationNetwork: String? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -14866,6 +14901,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       _requiresSecondFactor = source._requiresSecondFactor
       _address = source._address
       _addressName = source._addressName
+      _migrationNetwork = source._migrationNetwork
     }
   }
 
@@ -14896,6 +14932,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
         case 300: try { try decoder.decodeSingularBoolField(value: &_storage._requiresSecondFactor) }()
         case 340: try { try decoder.decodeSingularStringField(value: &_storage._address) }()
         case 341: try { try decoder.decodeSingularStringField(value: &_storage._addressName) }()
+        case 700: try { try decoder.decodeSingularStringField(value: &_storage._migrationNetwork) }()
         default: break
         }
       }
@@ -14944,6 +14981,9 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._addressName {
         try visitor.visitSingularStringField(value: v, fieldNumber: 341)
       } }()
+      try { if let v = _storage._migrationNetwork {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 700)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -14965,6 +15005,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._requiresSecondFactor != rhs_storage._requiresSecondFactor {return false}
         if _storage._address != rhs_storage._address {return false}
         if _storage._addressName != rhs_storage._addressName {return false}
+        if _storage._migrationNetwork != rhs_storage._migrationNetwork {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -33994,7 +34035,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{4}x\u{3}secret_keys\0\u{2}2devices\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{2}K\u{1}backups\0\u{4}\u{f}restore_jobs\0\u{3}restore_tests\0\u{2},networks\0\u{4}\u{14}requires_second_factor\0\u{2}(address\0\u{3}address_name\0\u{3}address_report\0\u{4}x\u{3}secret_keys\0\u{2}2devices\0\u{4}<migration_network\0")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -34044,6 +34085,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _address: String? = nil
     var _addressName: String? = nil
     var _addressReport: WireAddressReport? = nil
+    var _migrationNetwork: String? = nil
     var _networks: WireNetworkState? = nil
     var _devices: [WirePoolDevice] = []
     var _secretKeys: WireSecretKeys? = nil
@@ -34104,6 +34146,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _address = source._address
       _addressName = source._addressName
       _addressReport = source._addressReport
+      _migrationNetwork = source._migrationNetwork
       _networks = source._networks
       _devices = source._devices
       _secretKeys = source._secretKeys
@@ -34175,6 +34218,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 342: try { try decoder.decodeSingularMessageField(value: &_storage._addressReport) }()
         case 590: try { try decoder.decodeSingularMessageField(value: &_storage._secretKeys) }()
         case 640: try { try decoder.decodeRepeatedMessageField(value: &_storage._devices) }()
+        case 700: try { try decoder.decodeSingularStringField(value: &_storage._migrationNetwork) }()
         default: break
         }
       }
@@ -34337,6 +34381,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._devices.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._devices, fieldNumber: 640)
       }
+      try { if let v = _storage._migrationNetwork {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 700)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -34393,6 +34440,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._address != rhs_storage._address {return false}
         if _storage._addressName != rhs_storage._addressName {return false}
         if _storage._addressReport != rhs_storage._addressReport {return false}
+        if _storage._migrationNetwork != rhs_storage._migrationNetwork {return false}
         if _storage._networks != rhs_storage._networks {return false}
         if _storage._devices != rhs_storage._devices {return false}
         if _storage._secretKeys != rhs_storage._secretKeys {return false}

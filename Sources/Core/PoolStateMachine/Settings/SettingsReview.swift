@@ -16,6 +16,7 @@ struct SettingsReview {
         if let references = change.voters { settings.voters = try voters(references) }
         if let wanted = change.availability { settings.availability = try AvailabilityReview(state).approve(wanted) }
         try PoolAddressReview(state).apply(change, to: &settings)
+        if let text: String = change.migrationNetwork { settings.migrationNetwork = text.isEmpty ? nil : try Self.migrationNetwork(text) }
         settings.overcommitRatio = change.overcommitRatio ?? settings.overcommitRatio
         settings.capacity = settings.capacity.changed(by: change.capacity)
         settings.requiresSecondFactor = change.requiresSecondFactor ?? settings.requiresSecondFactor
@@ -25,6 +26,13 @@ struct SettingsReview {
             settings.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
         if !change.allowedDiskPaths.isEmpty { try AvailabilityReview(state).requireUnreleased(settings) }
         return settings
+    }
+
+    private static func migrationNetwork(_ text: String) throws(Refused) -> Subnet {
+        guard let subnet: Subnet = Subnet(text), subnet.first != subnet.last, subnet.first.isUnicast, subnet.last.isUnicast,
+            !subnet.first.isLinkLocal
+        else { throw Refused(.invalidValue, .migrationNetworkInvalid) }
+        return subnet
     }
 
     private func voters(_ references: [MemberReference]) throws(Refused) -> [ServerID] {
@@ -119,6 +127,9 @@ struct SettingsReview {
         }
         if state.settings.address != former.address || state.settings.addressName != former.addressName {
             changes.append(.poolAddressChanged(address: state.settings.address?.description, name: state.settings.addressName))
+        }
+        if state.settings.migrationNetwork != former.migrationNetwork {
+            changes.append(.migrationNetworkChanged(subnet: state.settings.migrationNetwork?.description))
         }
         let capacity = state.settings.capacity
         if capacity.admission != former.capacity.admission { changes.append(.admissionChanged(admission: capacity.admission.rawValue)) }

@@ -370,12 +370,15 @@ struct AgentProcess {
         let volumes = configuration.hypervisor == .witness ? nil : volumes
         // The first facts have the repositories already. Otherwise the storage tasks of this server would wait for the next ones.
         let facts = try await hypervisor.facts(seeing: stored.repositoryPlaces, through: volumes)
+        let migrationNetwork: MigrationNetworkKeeper = MigrationNetworkKeeper(
+            on: identity.server, stored: stored.preview, network: network,
+            ownAddresses: { OwnAddress.all().compactMap { IPAddress($0) } })
         var settings = configuration.agentSettings
         settings.stoppedGuests = StoppedGuests(directory: directory).read()
         settings.observedTime = ObservedTimeFile(of: directory).read()
         let core = try Agent(
             identity: identity, settings: settings, stored: stored, coder: WirePoolCoding(),
-            initialPeers: configuration.peerDescriptions, facts: facts,
+            initialPeers: configuration.peerDescriptions, facts: migrationNetwork.completing(facts),
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
         var ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,
@@ -387,6 +390,7 @@ struct AgentProcess {
         ports.writes = writes
         ports.marks = volumes
         ports.secrets = secrets
+        ports.migrationNetwork = migrationNetwork
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, watch: watch, log: log)
     }
 }

@@ -108,6 +108,7 @@ package struct PoolSettingsDocument: APIObject {
     package var requireSecondFactor: Bool?
     package var address: String?
     package var addressName: String?
+    package var migrationNetwork: String?
     package var changedAt: UInt64
 
     package static let schema = SchemaNotes(
@@ -127,6 +128,7 @@ package struct PoolSettingsDocument: APIObject {
             Field("requireSecondFactor", "Whether each login with a password needs a second factor."),
             Field("address", "The pool's virtual IP address with its prefix length; absent if it has none."),
             Field("addressName", "The DNS name of that address; absent if it has none."),
+            Field("migrationNetwork", "The subnet in which migrations travel; absent if they use the peer addresses."),
             Field("changedAt", "The log index of the last change; 0 before the first."),
         ])
 
@@ -251,6 +253,7 @@ package struct ChangeSettingsRequest: APIObject {
     package var requireSecondFactor: Bool?
     package var address: String?
     package var addressName: String?
+    package var migrationNetwork: String?
     package var correctTime: Bool?
 
     package static let schema = SchemaNotes(
@@ -281,6 +284,9 @@ package struct ChangeSettingsRequest: APIObject {
                 """),
             Field("address", "A free IP address for the pool, such as `10.0.0.10/24`. An empty text removes the address and its name."),
             Field("addressName", "A DNS name of the pool's address, for its certificate. An empty text removes the name."),
+            Field(
+                "migrationNetwork",
+                "The subnet for migrations, such as `10.0.1.0/24`. Each server uses its own address in it. An empty text removes it."),
             Field("correctTime", "Whether to set the pool's time back to the real time, after a wrong clock had put it ahead."),
         ])
 

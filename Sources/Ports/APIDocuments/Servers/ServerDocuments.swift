@@ -200,6 +200,7 @@ package struct ServerFactsDocument: APIObject {
     package var hypervisor: String
     package var processor: ProcessorDocument?
     package var slowWriteMilliseconds: Int64?
+    package var migrationAddress: String?
 
     package static let schema = SchemaNotes(
         "ServerFacts", "The hardware and hypervisor of a server.",
@@ -216,6 +217,7 @@ package struct ServerFactsDocument: APIObject {
             Field(
                 "slowWriteMilliseconds",
                 "The average time that the agent's disk needs for a write; absent if the disk is fast enough for elections."),
+            Field("migrationAddress", "The server's IP address in the pool's migration network; absent if it has none."),
         ])
 
     package init(

@@ -5,9 +5,11 @@ package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
     case bootOptions = "boot-options"
     case firmware
     case guestDisks = "guest-disks"
+    case mirrors
     case bridge
     case dhcp
     case tunnels
+    case migrationNetwork = "migration-network"
     case clock
     case ports
     case importSandbox = "import-sandbox"
@@ -26,11 +28,14 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case firmwareMissing = "firmware-missing"
     case guestDisksExposed = "guest-disks-exposed"
     case guestDiskInUse = "guest-disk-in-use"
+    case mirrorDegraded = "mirror-degraded"
     case noBridge = "no-bridge"
     case bridgeDown = "bridge-down"
     case bridgeWithoutPort = "bridge-without-port"
     case dhcpFails = "dhcp-fails"
     case tunnelSilent = "tunnel-silent"
+    case migrationAddressMissing = "migration-address-missing"
+    case migrationNetworkSilent = "migration-network-silent"
     case clockNotSynchronised = "clock-not-synchronised"
     case clockWrong = "clock-wrong"
     case clockUnreadable = "clock-unreadable"
@@ -55,9 +60,11 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .bootOptionsMissing: .bootOptions
         case .firmwareMissing: .firmware
         case .guestDisksExposed, .guestDiskInUse: .guestDisks
+        case .mirrorDegraded: .mirrors
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .dhcpFails: .dhcp
         case .tunnelSilent: .tunnels
+        case .migrationAddressMissing, .migrationNetworkSilent: .migrationNetwork
         case .clockNotSynchronised, .clockWrong, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
@@ -79,11 +86,16 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .firmwareMissing: "The microcode of the CPUs or the firmware of a network card is missing."
         case .guestDisksExposed: "udev reads the disks of guests, so Domain-0 can activate their volume groups and RAID arrays."
         case .guestDiskInUse: "Domain-0 has activated a volume or an array inside the disk of a guest. That can destroy the guest's data."
+        case .mirrorDegraded: "A mirror or another RAID array of the server lacks a working disk. One more failure can destroy its data."
         case .noBridge: "The server has no bridge, so its virtual machines can have no network."
         case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
         case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
         case .dhcpFails: "The server does not answer DHCP in a network, so guests that boot there get no address."
         case .tunnelSilent: "The private networks of the server do not reach another server, although that server is up."
+        case .migrationAddressMissing:
+            "The agent cannot listen in the pool's migration network, so the server's migrations use its peer address."
+        case .migrationNetworkSilent:
+            "The migration network does not reach another server, although that server is up. Migrations there use the peer address."
         case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
         case .clockWrong: "The clock differs from that of another server by more than 30 seconds."
         case .clockUnreadable: "The state of the clock cannot be read."
@@ -132,6 +144,21 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             """
         case .tunnelSilent:
             "Let UDP port 8899 pass between all servers. `ovm network check NAME` names the servers that do not reach each other."
+        case .mirrorDegraded:
+            """
+            Run `ovm doctor` on the server, which names the array. Then see "Replace a disk of the mirror" in \
+            /usr/share/doc/ovm/docs/how-to/server-settings.md.
+            """
+        case .migrationAddressMissing:
+            """
+            Give the server an address in the subnet that `ovm pool settings` shows, or correct that subnet. If the server has such an \
+            address, `journalctl -u ovm-agent` has the cause.
+            """
+        case .migrationNetworkSilent:
+            """
+            Check the cables, the MTU of the cards and switches, and that TCP port 8899 passes. `journalctl -u ovm-agent` names the other \
+            server.
+            """
         case .dhcpFails:
             "Run `apt-get install dnsmasq-base ethtool bubblewrap`. If that does not help, run `ovm doctor` on the server."
         case .bridgeWithoutPort:

@@ -4,6 +4,13 @@ import PoolModel
 enum AddressWords {
     static let all: [Message: String] = [
         .alertPoolAddress: "People may not reach the pool at its address {address}. {cause}",
+        .migrationNetworkChanged: """
+        {subnet?The pool has the migration network {subnet} now|Migrations use the peer addresses of the servers again}.
+        """,
+        .migrationNetworkInvalid: """
+        The migration network must be a subnet with room for two servers, and neither loopback, link-local nor multicast. => Write the \
+        first address of the subnet and its prefix length, like 10.0.1.0/24.
+        """,
         .poolAddressChanged: """
         {address?The pool has the address {address} now{name?, with the name {name}}|The pool no longer has an address of its own}.
         """,

@@ -57,6 +57,7 @@ package enum PoolText {
         var list = PropertyList()
         list.add("address", settings.address)
         list.add("address name", settings.addressName)
+        list.add("migration network", settings.migrationNetwork)
         list.add("CPU overcommit", "\(QuantityText.count(settings.overcommitRatio, "virtual CPU")) per physical CPU")
         list.add("chosen voters", settings.voters?.joined(separator: ", "))
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")

@@ -46,6 +46,7 @@ package enum ServerText {
         list.add("evacuated", server.evacuated?.joined(separator: ", "))
         list.add("roles", roles(of: server, separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.apiAddress)")
+        list.add("migrations", server.facts?.migrationAddress)
         // People compare this when they log in from a new computer.
         list.add("key", server.key)
         list.add("joined", QuantityText.time(server.joinedAt))

@@ -66,6 +66,7 @@ struct PoolHandlers: Handlers {
         if let capacity = wanted.capacity { change.capacity = try capacity.change() }
         change.address = wanted.address
         change.addressName = wanted.addressName
+        change.migrationNetwork = wanted.migrationNetwork
         if let address = wanted.address.flatMap({ PoolAddress($0) }), let fault = try await obstacle(to: address) {
             // A refusal of the pool is more exact: it knows that the other computer is a server or a guest.
             throw try await writes.refusal(of: .changeSettings(change), for: request) ?? APIRefusal(PoolRefusal(.networkConflict, fault))

@@ -104,6 +104,13 @@ struct PoolSetCommand: AsyncParsableCommand {
     var address: String?
     @Option(help: ArgumentHelp("A DNS name of the pool's address, for its certificate. `none` removes it.", valueName: "name"))
     var addressName: String?
+    @Option(
+        help: ArgumentHelp(
+            """
+            The subnet for migrations, such as 10.0.1.0/24. Each server uses its own address in it, which `ovm server show` displays. \
+            `none` removes it.
+            """, valueName: "subnet"))
+    var migrationNetwork: String?
     @OptionGroup var availability: AvailabilityArguments
     @OptionGroup var capacity: CapacityOptions
     // The former names of the two options above still work.
@@ -124,7 +131,9 @@ struct PoolSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard availability.request == nil else { return }
-        if capacity.change != nil || requireSecondFactor != nil || address != nil || addressName != nil { return }
+        if capacity.change != nil || requireSecondFactor != nil || address != nil || addressName != nil || migrationNetwork != nil {
+            return
+        }
         let hasPaths = !(allowed + disallowed).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voters != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
@@ -142,6 +151,7 @@ struct PoolSetCommand: AsyncParsableCommand {
         change.requireSecondFactor = requireSecondFactor.map { $0 == .on }
         change.address = address == "none" ? "" : address
         change.addressName = addressName == "none" ? "" : addressName
+        change.migrationNetwork = migrationNetwork == "none" ? "" : migrationNetwork
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let settings = try await client.changeSettings(change, expected: ifMatch)
