@@ -127,7 +127,7 @@ let adapters: [Target] = [
         "SimulatedHost", layer: "Adapters",
         mayImport: [
             "AgentPorts", "PoolModel", "AgentCore", "Leases", "VMConfigFile", "ConsoleStreams", "NetworkPorts", "NIOCore", "NIOPosix",
-            "SelfTestGuest",
+            "SelfTestGuest", "SystemBasics",
         ]),
     module("SelfTestGuest", layer: "Adapters", mayImport: ["AgentPorts", "PoolModel", "VMConfigFile", "SystemBasics"]),
     module("HostNetworks", layer: "Adapters", mayImport: ["NetworkPorts", "PoolModel", "SystemBasics", "CLinuxFiles"]),
@@ -319,7 +319,8 @@ let testTargets: [Target] = [
         of: "SQLiteStorage",
         alsoImport: ["AgentPorts", "PrometheusMetrics", "PoolModel", "RaftCore", "AgentCore", "CSQLite"]),
     tests(of: "ConsoleStreams", alsoImport: ["AgentPorts", "NIOCore", "NIOEmbedded"]),
-    tests(of: "SimulatedHost", alsoImport: ["AgentPorts", "Leases", "PoolModel", "AgentCore"]),
+    tests(of: "SimulatedHost", alsoImport: ["AgentPorts", "Leases", "PoolModel", "AgentCore", "SelfTestGuest"]),
+    tests(of: "SelfTestGuest", alsoImport: ["AgentPorts", "SystemBasics"]),
     tests(of: "ServerEnvironment", alsoImport: ["AgentPorts", "AgentCore", "PoolModel"]),
     tests(of: "PrometheusMetrics", alsoImport: ["AgentPorts", "CoreMetrics"]),
     tests(of: "UsageRecords", alsoImport: ["AgentCore", "AgentPorts", "PoolModel"]),

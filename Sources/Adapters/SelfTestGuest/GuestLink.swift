@@ -26,6 +26,9 @@ package struct GuestLink: Sendable {
     /// The first answer shows that the guest has booted. It needs no disk.
     package func status() async throws(GuestFailure) -> GuestStatus { try GuestStatus(await ask("status")) }
 
+    /// Lets the longest pause begin at zero again.
+    package func resetPause() async throws(GuestFailure) -> GuestStatus { try GuestStatus(await ask("reset")) }
+
     /// Writes one block at once, and then two in a second, after those that the disk has. The longest pause begins at zero again.
     package func startWriting() async throws(GuestFailure) -> GuestStatus { try GuestStatus(await ask("write")) }
 

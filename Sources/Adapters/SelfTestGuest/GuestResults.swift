@@ -10,8 +10,8 @@ package struct GuestStatus: Hashable, Sendable {
     package let acknowledged: Int
     /// The writes that ended with an error.
     package let failedWrites: Int
-    /// The longest delay of a block since `startWriting`, in steps of 10 ms. Across a migration it includes the difference of the two
-    /// servers' clocks.
+    /// The longest time in which the guest stood or waited for a block, since `resetPause` or `startWriting`, in steps of 10 ms. Across a
+    /// migration it includes the difference of the two servers' clocks.
     package let longestPause: Duration
 
     init(_ answer: GuestAnswer) throws(GuestFailure) {

@@ -130,11 +130,14 @@ extension XenHypervisor {
         let lateGenerationID = stream == nil && specification.savedState == nil ? nil : plan.hardware?.generationID
         if lateGenerationID != nil { plan.hardware?.generationID = nil }
         try HotplugScript.serve(&plan.disks, what)
+        var testGuest: TestGuestBoot?
+        defer { testGuest?.close() }
         do throws(XenRefusal) {
             // A guest that resumes or migrates has its kernel and its firmware in its memory.
             if stream == nil, specification.savedState == nil {
                 try GrubImage.require(plan.boot.kernel)
                 try UEFIFirmware.require(plan.hardware)
+                testGuest = try TestGuestBoot(serving: &plan.boot)
             }
             let topology = plan.processors.hard == nil && plan.processors.soft == nil ? XenTopology(nodes: []) : try self.topology(context)
             configuration = try LibxlDomainConfiguration(
