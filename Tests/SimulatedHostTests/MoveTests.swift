@@ -8,7 +8,7 @@ import Testing
 @testable import SimulatedHost
 
 /// A connection between two agents in one process. Each end reads what the other one writes.
-private final class MemoryWay: TransferStream {
+final class MemoryWay: TransferStream {
     private struct State {
         var failure: TransferFailure?
         var written = 0

@@ -45,6 +45,9 @@ final class HostDesk {
         self.savedStates = savedStates
         self.eventLoop = eventLoop
         consoles = SimulatedConsoles(eventLoop: eventLoop)
+        consoles.makeTestGuest = { [weak self] number in
+            SimulatedTestGuest(in: folder, eventLoop: eventLoop) { [weak self] in self?.model.domains[number] }
+        }
     }
 
     // MARK: Connections
@@ -93,6 +96,7 @@ final class HostDesk {
         hasEnded = true
         timer?.cancel()
         timer = nil
+        consoles.stopTestGuests()
         for connection in connections.values { connection.close() }
         (listener, rebooter) = (nil, nil)
         return failure
@@ -127,6 +131,7 @@ final class HostDesk {
         case .perform(let document): begin(try document.operation(), request.id, connection)
         case .deliver(let document):
             let domain = try document.domain()
+            consoles.arriving[domain.uuid] = document.testGuest
             for id in operations(of: connection) { model.deliver(domain, to: id, now: HostClock.now()) }
             connection.answer(request.id, .moved)
             settle()
@@ -198,11 +203,17 @@ final class HostDesk {
         let domain = travelling.removeValue(forKey: id)
         guard let waiter = waiting.removeValue(forKey: id) else { return }
         switch result {
-        case .done where domain != nil: domain.map { waiter.connection.answer(waiter.request, .sent(TravellingDocument($0))) }
+        case .done where domain != nil: domain.map { waiter.connection.answer(waiter.request, .sent(document(of: $0))) }
         case .done: waiter.connection.answer(waiter.request, .performed(failure: nil))
         case .dumped(let path): waiter.connection.answer(waiter.request, .dumped(path: path))
         case .failed(let cause): waiter.connection.answer(waiter.request, .performed(failure: cause))
         }
+    }
+
+    private func document(of domain: TravellingDomain) -> TravellingDocument {
+        var document: TravellingDocument = TravellingDocument(domain)
+        document.testGuest = model.domains.values.first { $0.uuid == domain.uuid }.flatMap { consoles.memory(of: $0.number) }
+        return document
     }
 
     private func setTimer() {

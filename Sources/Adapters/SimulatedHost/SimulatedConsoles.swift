@@ -14,6 +14,11 @@ final class SimulatedConsoles {
     private var viewers: [ObjectIdentifier: UInt32] = [:]
     private var logs: [(machine: VirtualMachineID?, name: String, tail: [UInt8])] = []
 
+    /// Returns nil unless the domain boots the guest of the self-test.
+    var makeTestGuest: (UInt32) -> SimulatedTestGuest? = { _ in nil }
+    /// The memory of such guests on their way to this host.
+    var arriving: [UniqueIdentifier: SimulatedTestGuest.Memory] = [:]
+
     init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
     /// Prints the domain's events on its console.
@@ -21,15 +26,23 @@ final class SimulatedConsoles {
         guard let domain = event.domain else { return }
         switch event.kind {
         case .booted, .dumped, .savedStateWritten, .savedStateRemoved, .sent, .reset, .barred, .unbarred: break
-        case .savedStateConsumed, .received: guests[domain.number]?.goOn()
+        case .savedStateConsumed: guests[domain.number]?.goOn()
+        case .received:
+            if let memory = arriving.removeValue(forKey: domain.uuid) { guests[domain.number]?.testGuest?.memory = memory }
+            guests[domain.number]?.goOn()
         case .created:
             guests[domain.number] = SimulatedTerminal(name: domain.name, machine: domain.ownership?.machine, eventLoop: eventLoop)
+            if let guest = makeTestGuest(domain.number) { guests[domain.number]?.connect(guest) }
         case .started: guests[domain.number]?.start()
         case .paused: guests[domain.number]?.isRunning = false
         case .ended(let end): guests[domain.number]?.end(end.rawValue)
         case .stopped: remove(domain.number)
         }
     }
+
+    func memory(of domain: UInt32) -> SimulatedTestGuest.Memory? { guests[domain]?.testGuest?.memory }
+
+    func stopTestGuests() { for guest in guests.values { guest.testGuest?.isRunning = false } }
 
     private func remove(_ number: UInt32) {
         guard let guest = guests.removeValue(forKey: number) else { return }
@@ -89,7 +102,9 @@ final class SimulatedTerminal {
     let name: String
     /// Nil for an unmanaged domain.
     let machine: VirtualMachineID?
-    var isRunning = false
+    var isRunning = false { didSet { testGuest?.isRunning = isRunning } }
+    /// It gets the typed lines instead of the shell.
+    private(set) var testGuest: SimulatedTestGuest?
     var viewers: [ObjectIdentifier: HostConnection] = [:]
     var displays: [ObjectIdentifier: SimulatedDisplay] = [:]
     /// The newest output.
@@ -111,6 +126,11 @@ final class SimulatedTerminal {
     }
 
     // MARK: Life
+
+    func connect(_ guest: SimulatedTestGuest) {
+        testGuest = guest
+        guest.output = { [weak self] text in self?.print(text) }
+    }
 
     func start() {
         isRunning = true
@@ -134,6 +154,7 @@ final class SimulatedTerminal {
     }
 
     func close() {
+        testGuest?.isRunning = false
         flood = 0
         for viewer in viewers.values { viewer.close() }
         for display in displays.values { display.close() }
@@ -170,6 +191,7 @@ final class SimulatedTerminal {
         let words = String(decoding: line, as: UTF8.self).split(separator: " ")
         line = []
         print("\n")
+        if let testGuest { return testGuest.receive(words.map { String($0) }) }
         guard user != nil else {
             user = words.first.map(String.init)
             return prompt()
@@ -184,7 +206,10 @@ final class SimulatedTerminal {
         if flood > 0 { pour() } else { prompt() }
     }
 
-    private func prompt() { print(user.map { "\($0)@\(name):~$ " } ?? "\(name) login: ") }
+    private func prompt() {
+        guard testGuest == nil else { return }
+        print(user.map { "\($0)@\(name):~$ " } ?? "\(name) login: ")
+    }
 
     // MARK: The screen
 

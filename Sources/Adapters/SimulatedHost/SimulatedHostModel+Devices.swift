@@ -13,7 +13,9 @@ extension SimulatedHostModel {
     }
 
     /// Returns the part of a configuration that a simulated host receives.
-    static func deviceText(of specification: DomainSpecification) -> String? { settings(of: specification)?.deviceText }
+    static func deviceText(of specification: DomainSpecification) -> String? {
+        settings(of: specification).map { $0.deviceText + ($0.kernel == XenFile.selfTestKernel ? SimulatedTestGuest.kernelLine : "") }
+    }
 
     private static func settings(of specification: DomainSpecification) -> DomainSettings? {
         var settings: DomainSettings

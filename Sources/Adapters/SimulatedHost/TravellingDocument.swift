@@ -43,6 +43,8 @@ struct TravellingDocument: Codable, Hashable, Sendable {
     /// The requested end of the guest: `powerOff` or `reboot`.
     let endAsked: String?
     let features: String?
+    /// Only the guest of the self-test has content in its memory.
+    var testGuest: SimulatedTestGuest.Memory?
 
     init(_ domain: TravellingDomain) {
         name = domain.name
