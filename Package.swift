@@ -257,6 +257,13 @@ let services: [Target] = [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "OpenSSLTransport", "Logging", "NIOCore",
         ]),
     module(
+        "SelfTests", layer: "Services",
+        mayImport: [
+            "APIClient", "APIDocuments", "AgentCore", "AgentPorts", "LeaseDevices", "Logging", "NIOPosix", "PoolModel", "PoolRequests",
+            "PoolStateMachine", "SelfTestGuest", "ServerEnvironment", "VMConfigFile",
+        ],
+        settings: onCallersThread),
+    module(
         "PoolSetup", layer: "Services",
         mayImport: [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "RaftCore", "ServerEnvironment", "OpenSSLTransport",
@@ -290,7 +297,7 @@ let executables: [Target] = [
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
-            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption", "CCommit", "Atomics",
+            "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption", "CCommit", "Atomics", "SelfTests",
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
@@ -379,6 +386,7 @@ let testTargets: [Target] = [
     tests(
         of: "Networks",
         alsoImport: ["AgentCore", "AgentPorts", "NetworkPorts", "PoolModel", "PoolStateMachine", "VMConfigFile", "Logging"]),
+    tests(of: "SelfTests", alsoImport: ["APIDocuments", "PoolModel"]),
     tests(of: "Backups", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(of: "ServerDoctor", alsoImport: ["AgentPorts", "APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(

@@ -50,7 +50,7 @@ struct PoolCommand: AsyncParsableCommand {
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolRestoreCommand.self, PoolTokenCommand.self,
             PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolSecretsCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
             PoolUpdateCommand.self, PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
-            PoolCapacityCommand.self, PoolBalanceCommand.self, PoolRehearseCommand.self,
+            PoolCapacityCommand.self, PoolBalanceCommand.self, PoolRehearseCommand.self, PoolSelfTestCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,
         ])
 }

@@ -33,6 +33,7 @@ package final class PoolAPI: Sendable {
     let esxi: (any ESXiPort)?
     let pages: (any PageSource)?
     let rehearsals: (any RehearsalPlayer)?
+    let selfTests: (any SelfTestPort)?
     let forwarding: (any MemberForwarding)?
     /// For the web UI. One mirror serves many of these streams, so they cost less than event streams.
     let watchLimit = ConcurrencyLimit(most: APILimits.watches, mostOfPrincipal: APILimits.watchesOfPrincipal)
@@ -102,6 +103,7 @@ package final class PoolAPI: Sendable {
         RestoreHandlers.routes,
         RuleHandlers.routes,
         SecondFactorHandlers.routes,
+        SelfTestHandlers.routes,
         ServerHandlers.routes,
         SessionHandlers.routes,
         SignOnHandlers.routes,
@@ -141,6 +143,7 @@ package final class PoolAPI: Sendable {
     ///   - forwarding: passes the uploads of browsers on to other servers; nil redirects them too.
     ///   - crashes: names the requests that are in work, if the agent crashes.
     ///   - esxi: reads the machines of ESXi hosts; nil if this agent cannot.
+    ///   - selfTests: runs the self-tests of this server; nil if this agent runs none.
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
@@ -150,7 +153,7 @@ package final class PoolAPI: Sendable {
         backups: (any BackupPort)? = nil,
         pages: (any PageSource)? = nil,
         rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil, crashes: CrashRecord? = nil,
-        esxi: (any ESXiPort)? = nil
+        esxi: (any ESXiPort)? = nil, selfTests: (any SelfTestPort)? = nil
     ) {
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
@@ -167,6 +170,7 @@ package final class PoolAPI: Sendable {
         self.alerts = alerts
         self.backups = backups
         self.esxi = esxi
+        self.selfTests = selfTests
         self.pages = pages
         self.rehearsals = rehearsals
         self.forwarding = forwarding

@@ -9,6 +9,7 @@ import APIServer
 import Backups
 import BackupStore
 import DiskImages
+import LeaseDevices
 import Logging
 import Networks
 import NIOCore
@@ -17,11 +18,13 @@ import OpenIDConnect
 import OpenSSLTransport
 import PeerNetworking
 import PoolModel
+import PoolRequests
 import PoolSetup
 import PoolStateMachine
 import PrometheusMetrics
 import RaftCore
 import Restores
+import SelfTests
 import ServerDoctor
 import ServerEnvironment
 import SimulatedHost
@@ -184,6 +187,10 @@ struct AgentProcess {
             on: ServerID(configuration.server), pool: loop, clock: poolClock, directory: directory, log: Logger(label: "ovm.alerts")
         ) { (server: PoolTime(endOf: certificates.certificate), authority: PoolTime(endOf: certificates.issuer.certificate)) }
         let addresses = AgentNetworks.addresses(configuration, queryHost: query.host)
+        let selfTests: SelfTestDesk = SelfTestDesk(
+            on: ServerID(configuration.server), pool: PoolAccess(loop, archive), consoles: consoles, hypervisor: hypervisor,
+            holder: HolderFolder(directory, hypervisor: configuration.hypervisor), clock: poolClock, directory: directory,
+            isSimulated: configuration.hypervisor == .simulated, log: Logger(label: "ovm.self-test"))
         let server = APIListener(
             configuration: APIListenerConfiguration(
                 host: query.host, port: query.port, tls: certificates.query, issuer: certificates.issuer,
@@ -200,7 +207,8 @@ struct AgentProcess {
                 file: directory.signOnFile, clock: poolClock, group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
             alerts: alerts, backups: backups, pages: pages, rehearsals: RehearsalProcess(),
-            forwarding: MemberForwarder(pool: configuration.pool), crashes: crashes, esxi: ESXiReader())
+            forwarding: MemberForwarder(pool: configuration.pool), crashes: crashes, esxi: ESXiReader(),
+            selfTests: selfTests)
         let descriptions = DescriptionKeeper(
             on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"),
             key: { certificates.issuer.signer?.key })
@@ -227,6 +235,7 @@ struct AgentProcess {
                     { await connections?.run(beside: loop) }, { await keepObservedTime() }, { await secretDuty.run() },
                     { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
+                    { await selfTests.run() },
                 ])
         } catch {
             // Peers also get the goodbye message of an agent that stops because of an error.

@@ -62,14 +62,14 @@ package struct APIListener: Sendable {
         consoles: (any ConsoleGateway)? = nil, volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(),
         alerts: (any AlertPort)? = nil, backups: (any BackupPort)? = nil, pages: (any PageSource)? = nil,
         rehearsals: (any RehearsalPlayer)? = nil, forwarding: (any MemberForwarding)? = nil, crashes: CrashRecord? = nil,
-        esxi: (any ESXiPort)? = nil
+        esxi: (any ESXiPort)? = nil, selfTests: (any SelfTestPort)? = nil
     ) {
         self.configuration = configuration
         service = PoolAPI(
             gateway: gateway, archive: archive, issuer: configuration.issuer, clock: clock,
             requestsPerSecond: configuration.requestsPerSecond, monitoring: monitoring, review: review, consoles: consoles,
             generation: configuration.generation, audit: audit, volumes: volumes, signOn: signOn, alerts: alerts, backups: backups,
-            pages: pages, rehearsals: rehearsals, forwarding: forwarding, crashes: crashes, esxi: esxi)
+            pages: pages, rehearsals: rehearsals, forwarding: forwarding, crashes: crashes, esxi: esxi, selfTests: selfTests)
         responder = APIResponder(service: service, log: logger)
         poolAddress = AddressListener(configuration)
         (ports, portKnown) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))

@@ -43,6 +43,9 @@ enum OpenAPIExample {
 
     /// The members that exist only in rare cases and would contradict the other members of an example.
     private static let unusual: Set = [
+        "SelfTestRequest.fence", "SelfTestRequest.noBackup", "SelfTest.endedAt", "SelfTestCheck.from", "SelfTestCheck.repository",
+        "SelfTestCheck.network", "SelfTestCheck.target", "SelfTestCheck.milliseconds", "SelfTestCheck.writeMicroseconds",
+        "SelfTestCheck.mebibytesPerSecond", "SelfTestCheck.code", "SelfTestCheck.cause", "SelfTestCheck.remedy",
         "CreateRepository.source", "ChangeRepository.source", "StorageSource.portals", "StorageSource.user", "StorageSource.secret",
         "StorageSearch.path", "StorageSearch.local", "ServerOffers.fault", "ServerOffers.cause", "StorageOffer.detail",
         "StorageOffer.paths", "StorageConnection.fault", "StorageConnection.cause", "Repository.portals", "Repository.connections",

@@ -78,6 +78,7 @@ enum OpenAPIProblems {
 
     private static func notFound(_ operation: APIOperation) -> APIRefusal {
         if let absence = absences[operation.identifier] { return APIRefusal(absence) }
+        if operation.identifier == "beginSelfTest" { return .notFound("server", "aplha", among: ["alpha"], list: .servers) }
         if operation.identifier == "restorePool" { return APIRefusal(PoolRefusal(.backupNotFound, .noSuchBackupTarget(name: "nas"))) }
         return switch operation.path.split(separator: "/").dropFirst().first {
         case "servers", "explain": .notFound("server", "aplha", among: ["alpha"], list: .servers)
@@ -173,6 +174,9 @@ enum OpenAPIProblems {
         case "exportMachine": ExportHandlers.withoutDisks("web01")
         case "downloadVolume": ExportDownload.notExported("web01-disk1")
         case "showBrowserAuthority": BrowserAuthorityHandlers.beingReplaced
+        case "beginSelfTest": SelfTestHandlers.busy(on: "alpha")
+        case "cancelSelfTest": SelfTestHandlers.notRunning
+        case "takeSelfTestStep": SelfTestHandlers.withoutRunner
         case "listBackups": TargetReach.withoutServer
         case "listBackupFiles", "downloadBackupFile":
             BackupFileHandlers.unreadable("/xvda1/etc", of: "4f2a9c1e", detail: "the reading takes too long")

@@ -1,0 +1,72 @@
+import AgentCore
+import AgentPorts
+import APIClient
+import APIDocuments
+import PoolModel
+import PoolRequests
+import PoolStateMachine
+import SelfTestGuest
+import Synchronization
+
+/// One run: the order of its parts, and the things that they share.
+final class SelfTestRun: Sendable {
+    let mark: SelfTestMark
+    let client: PoolClient
+    let clients: PoolClients
+    let report: SelfTestReport
+    private let pool: PoolAccess
+    private let consoles: any ConsoleGateway
+    private let guests: Mutex<Int> = Mutex(0)
+
+    init(
+        _ mark: SelfTestMark, report: SelfTestReport, client: PoolClient, clients: PoolClients, pool: PoolAccess,
+        consoles: any ConsoleGateway
+    ) {
+        self.mark = mark
+        self.report = report
+        self.client = client
+        self.clients = clients
+        self.pool = pool
+        self.consoles = consoles
+    }
+
+    /// Carries out all checks. The caller removes the last objects, also if the task is cancelled.
+    func perform(_ request: SelfTestRequest) async {
+        if let server = request.fence { return await FenceTrial(self, server: server).perform() }
+        let scope: SelfTestScope
+        do { scope = try await SelfTestScope(request, client) } catch {
+            return report.add(SelfTestCheckDocument(.server), Finding(error, code: "pool-silent"))
+        }
+        for server in scope.servers { report.add(SelfTestCheckDocument(.server, server: server.name), all: Evidence.findings(of: server)) }
+        guard !scope.active.isEmpty else {
+            let cause: String = "None of the chosen servers can start a virtual machine."
+            let finding: Finding = Finding("no-server", cause, remedy: "Start a server, or end its maintenance.")
+            return report.add(SelfTestCheckDocument(.start), finding)
+        }
+        await NetworkTrial(self, scope).perform()
+        await RepositoryTrial.perform(self, scope)
+    }
+
+    func nextName() -> String {
+        let number: Int = guests.withLock { count in
+            count += 1
+            return count
+        }
+        return mark.name("guest\(number)")
+    }
+
+    /// Makes room for the next guests. The removal at the end reports the objects that stay.
+    func tidy() async { _ = await Remover(client, mark).remove() }
+
+    /// The link does not use the API, which would add an event for each question.
+    func link(to id: VirtualMachineID) -> GuestLink {
+        GuestLink(timeout: SelfTestTimes.guest) { [pool, consoles] () async throws(ConsoleFailure) -> any ConsoleStream in
+            let read: GatewayRead<VirtualMachine?> = await pool.read(.stale, seenBy: .everything) { state, _ in state.machine(id) }
+            guard case .value(let machine?, _) = read, let placement = machine.placement else {
+                throw ConsoleFailure.notRunning(cause: "Its virtual machine does not run any more.")
+            }
+            let request: ConsoleRequest = ConsoleRequest(.text, of: id, name: machine.name, epoch: placement.epoch, principal: "self-test")
+            return try await consoles.open(request, on: placement.server)
+        }
+    }
+}
