@@ -62,6 +62,10 @@ export const ACTIONS = table({
   "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
   "unlock-account": { word: "Unlock", noun: "account", icon: "lock", danger: HARMLESS },
   fence: { word: "Fence", icon: "error", danger: DESTRUCTIVE },
+  "test-fencing": {
+    word: "Reset", noun: "server", icon: "reboot", danger: DESTRUCTIVE, isUnrecorded: true,
+    warning: "The test stalls its lease holder, and the watchdog resets the server. The pool refuses that while the server runs a machine.",
+  },
   "reboot-servers": {
     word: "Reboot", icon: "reboot", danger: DESTRUCTIVE,
     warning: "The pool migrates the machines of a server away, reboots the server, and brings them back. It stops at the first failure.",

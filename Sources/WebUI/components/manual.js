@@ -24,6 +24,7 @@ const PAGES = new Map([
   ["people", "how-to/accounts"],
   ["settings", "how-to/high-availability"],
   ["rehearsal", "how-to/rehearsal"],
+  ["self-test", "how-to/self-test"],
   ["licences", "index"],
 ]);
 

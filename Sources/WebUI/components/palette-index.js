@@ -91,7 +91,8 @@ export const SOURCES = [
       { menu: "Lock", isImmediate: true, when: (machine) => !machine.isLocked },
       { menu: "Unlock", isImmediate: true, when: (machine) => machine.isLocked },
       { menu: "Delete", when: (machine) => machine.operations.includes("delete") },
-      { title: "Devices", also: "cloud-init eject insert detach", page: "?tab=devices", role: "viewer" },
+      { title: "Self-test", also: "hardware check fencing", page: "self-test", role: "administrator" },
+  { title: "Devices", also: "cloud-init eject insert detach", page: "?tab=devices", role: "viewer" },
       ...["Backups", "Snapshots", "Placement", "History", "Configuration"].map((title) => (
         { title, page: `?tab=${title.toLowerCase()}`, role: /** @type {const} */ ("viewer") }
       )),

@@ -11,6 +11,7 @@ import { NewMachineScreen } from "./new-machine.js";
 import { PeopleScreen } from "./people.js";
 import { PoolScreen } from "./pool.js";
 import { RehearsalScreen } from "./rehearsal.js";
+import { SelfTestScreen } from "./self-test.js";
 import { ServerScreen } from "./server.js";
 import { ServersScreen } from "./servers.js";
 import { SettingsScreen } from "./settings.js";
@@ -32,6 +33,7 @@ const LISTS = new Map([
   ["people", PeopleScreen],
   ["settings", SettingsScreen],
   ["rehearsal", RehearsalScreen],
+  ["self-test", SelfTestScreen],
   ["licences", LicencesScreen],
 ]);
 

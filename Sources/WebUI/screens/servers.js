@@ -229,6 +229,7 @@ export function ServersScreen() {
       note=${view.pool && `${count(view.servers.size, "server")}, ${size(view.pool.free.memoryMiB)} free`}>
       ${mayChange && html`<${Button} icon="download" onClick=${() => setIsUpdating(true)}>Check for updates<//>`}
       ${mayChange && html`<${Button} icon="reboot" onClick=${() => setIsRebooting(true)}>Rolling reboot<//>`}
+      ${mayChange && mayAct(session, "administrator") && html`<a class="button" href="/ui/self-test">Self-test</a>`}
     <//>
     <${MaintenanceTasks} view=${view} mayChange=${mayChange} />
     ${isUpdating && html`<${UpdateDialog} view=${view} onClose=${() => setIsUpdating(false)} />`}

@@ -6,7 +6,7 @@ from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
 SCREENS = ["", "rehearsal", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration",
-           "vms/web01?tab=devices",
+           "vms/web01?tab=devices", "self-test",
            "new-machine", "new-machine?from=config", "new-machine?from=iso", "vms/win2003/edit",
            "servers", "servers?tab=rules", "servers/bravo", "servers/bravo?tab=hardware", "tasks", "history", "history?tab=compare", "people",
            "people?tab=groups", "people?tab=you", "settings", "alerts", "storage", "licences", "networks", "networks/shop",
