@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Storage that the pool connects itself, on two emulated Xen servers with Debian's systemd. The storage and a witness run on this machine.
 #
-#   shared.sh PROGRAM KIND [PART...]   KIND is nfs, san, ceph or folder. Exit status 0: success; 1: a step failed; 77: it cannot run here
+#   shared.sh PROGRAM KIND [PART...]   KIND is nfs, san, ceph, folder or self-test. Exit status 1: a step failed; 77: it cannot run here
 #   KEEP=1 shared.sh ...               keeps the laboratory. The next run with KEEP=1 uses it again, and replaces a changed program
 #   RELEASE=13 shared.sh ...           uses Debian 13 and Xen 4.20. PROGRAM must come from the package for that release
 #   shared.sh PROGRAM KIND do COMMAND  runs a command in the kept laboratory, such as 'pool vm ls' or 'in_dom0 -1 multipath -ll'
@@ -13,7 +13,7 @@ program=$(realpath "${1:?PROGRAM}") kind=${2:?KIND}
 # The laboratory has its own network, mounts and processes. All of it ends with the first process there.
 if [ -z "${OVM_IN_LABORATORY:-}" ]; then
   . "$(dirname "$0")/settings.sh"
-  [[ $kind =~ ^(nfs|san|ceph|folder)$ ]] || refuse "There is no kind '$kind'. Use: nfs san ceph folder"
+  [[ $kind =~ ^(nfs|san|ceph|folder|self-test)$ ]] || refuse "There is no kind '$kind'. Use: nfs san ceph folder self-test"
   [ $EUID = 0 ] && [ -c /dev/net/tun ] || { echo "Shared storage is not tested: it needs root and /dev/net/tun."; exit 77; }
   export RUN=$SHARED_CACHE/$kind OVM_IN_LABORATORY=1
   first() {
@@ -53,6 +53,7 @@ servers="1 2" cable=9 witness=10.77.0.3 filer=10.77.0.10 second_portal=10.77.0.1
 work=$RUN/work store=$RUN/store
 # Names end with this number, so that a part can run again after a failure.
 round=$((EPOCHSECONDS % 100000))
+checks_secrets=1
 . Shared/steps.sh
 . "Shared/$kind.sh"
 [ "${3:-}" != do ] || { eval "${*:4}"; exit; }
@@ -288,7 +289,7 @@ attempt make_pool
 for part in $all_parts; do
   wants $part || continue
   if [ $part != add ] && [ $part != browser ] && [ -z "$is_ready" ]; then
-    attempt make_machine
+    attempt prepare_parts
     [ $status = 0 ] || break
     is_ready=1
   fi
@@ -297,7 +298,7 @@ for part in $all_parts; do
   attempt "part_$part"
   [ $status = 0 ] || is_ready=
 done
-[ -n "${FIGURES:-}" ] || attempt part_secrets
+[ -n "${FIGURES:-}" ] || [ -z "$checks_secrets" ] || attempt part_secrets
 ./boot.sh ps
 echo "Failed parts:${failed:- none}. $SECONDS s. The logs are in $RUN, and the journals in $SHARE."
 [ -z "$failed" ]

@@ -47,6 +47,7 @@ on_both() {
   wait $first
 }
 server_prepare() { :; }
+prepare_parts() { make_machine; }
 make_disk() {
   cp --sparse=always "$IMAGE/root.disk" "$RUN/$1.disk"
   unshare --mount sh -ec 'mount -o loop "$0" /media; cp -r "$1" /media; umount /media' "$RUN/$1.disk" "$SHARE/package/usr"
