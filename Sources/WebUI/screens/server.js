@@ -137,6 +137,7 @@ function Hardware({ server, view }) {
           facts=${[
             ["Address", server.apiAddress],
             ["Peer address", server.peerAddress],
+            ["Migration address", facts.migrationAddress],
             ["iSCSI initiator", server.initiator],
             ["Votes for the master", server.isVoter === undefined ? undefined : server.isVoter ? "Yes" : "No"],
             ["Agent", server.session?.agentVersion],

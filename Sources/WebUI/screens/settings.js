@@ -11,6 +11,7 @@ import { Check, Field, FormDialog } from "../components/dialog.js";
 import { AvailabilityCard } from "../components/protection.js";
 import { Table } from "../components/table.js";
 import { CertificateCard } from "./certificate.js";
+import { MigrationNetworkCard } from "./migration-network.js";
 import { SecretDialog } from "./own-account.js";
 import { RequirementCard } from "./own-second-factor.js";
 import { AddressCard } from "./pool-address.js";
@@ -205,6 +206,7 @@ export function SettingsScreen() {
       `}
       ${view.pool && html`<${AvailabilityCard} pool=${view.pool} canAct=${canAct} />`}
       ${view.pool && html`<${AddressCard} pool=${view.pool} canAct=${canAct} />`}
+      ${settings && html`<${MigrationNetworkCard} settings=${settings} canAct=${canAct} />`}
       ${settings && html`<${RequirementCard} settings=${settings} canAct=${canAct} />`}
       <${JoinTokens} canAct=${canAct} index=${view.index} />
       <${CertificateCard} canAct=${canAct} index=${view.index} />

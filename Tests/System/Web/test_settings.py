@@ -58,6 +58,18 @@ def test_an_administrator_sets_and_removes_the_address(tab):
     screen.check()
 
 
+def test_an_administrator_sets_and_removes_the_migration_network(tab):
+    screen = tab()
+    page = screen.open("settings")
+    for subnet, count in ("192.0.2.0/24", 1), ("", 0):
+        page.get_by_role("button", name="Set subnet").click()
+        page.get_by_role("dialog").get_by_label("Subnet").fill(subnet)
+        page.get_by_role("button", name="Save").click()
+        expect(page.get_by_role("dialog")).to_have_count(0)
+        expect(page.get_by_text("192.0.2.0/24", exact=True)).to_have_count(count)
+    screen.check()
+
+
 def test_an_administrator_chooses_the_voters(tab, pool):
     screen = tab()
     page = screen.open("settings")
