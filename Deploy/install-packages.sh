@@ -24,6 +24,8 @@ case $purpose in
     packages+=(btrfs-progs)
     # The tests of the package's rules run udevadm.
     packages+=(udev)
+    # The tests of the installer make EFI partitions.
+    packages+=(dosfstools)
     # BusyBox has the DHCP client of the tests.
     packages+=(dnsmasq-base ethtool busybox)
     # The tests of private networks use wireguard-go, because not each kernel has the module.

@@ -50,6 +50,7 @@ make_system() {
   rm -f "$cache"/system-*
   cp "$package" "$root/tmp/ovm.deb"
   printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+  install -D -m 644 "$here/iso/mdadm.conf" "$root/etc/mdadm/mdadm.conf"
   # By default, the ramdisk gets AMD's microcode only on a computer with such a CPU. Our package makes the ramdisk again.
   echo AMD64UCODE_INITRAMFS=early >>"$root/etc/default/amd64-microcode"
   in_root apt-get install -y -qq --no-install-recommends /tmp/ovm.deb >"$work/apt.log" 2>&1 || { cat "$work/apt.log" >&2; exit 1; }
@@ -91,8 +92,8 @@ make_system() {
 make_installer() {
   local layer=$work/installer name
   mkdir -p "$layer"/{usr/lib,etc/{udev/rules.d,systemd/system}}
-  # The installer must not activate the volumes of a shared LUN. An empty file switches rules off, also in the ramdisk.
-  touch "$layer"/etc/udev/rules.d/{69-lvm,60-multipath}.rules
+  # The installer must not activate the volumes or arrays of a shared LUN. An empty file switches rules off, also in the ramdisk.
+  touch "$layer"/etc/udev/rules.d/{69-lvm,60-multipath,64-md-raid-assembly}.rules
   cp "$here/iso/medium.rules" "$layer/etc/udev/rules.d/70-ovm-medium.rules"
   install -D "$here/iso/find-medium.sh" "$layer/usr/lib/live/boot/9999-ovm.sh"
   cp -r "$layer" "$ramdisk"
@@ -132,7 +133,8 @@ mkdir -p "$work"/{changes,overlay,plain} "$root" "$medium"/{live,boot/grub}
 mount -t overlay -o "lowerdir=$debian,upperdir=$work/changes,workdir=$work/overlay" overlay "$root"
 mount --bind /dev "$root/dev"
 mount -t proc proc "$root/proc"
-system=$cache/system-$({ echo "$debian" "${REPOSITORY:-}"; declare -f make_system squash; cat "$package" ${keyring:+"$keyring"}; } | digest)
+inputs=("$package" "$here/iso/mdadm.conf" ${keyring:+"$keyring"})
+system=$cache/system-$({ echo "$debian" "${REPOSITORY:-}"; declare -f make_system squash; cat "${inputs[@]}"; } | digest)
 [ -e "$system" ] || make_system
 make_installer
 make_medium

@@ -44,20 +44,38 @@ def is_server_address(text):
     return not (is_edge or ip.is_loopback or ip.is_multicast or ip.is_link_local or ip.is_unspecified)
 
 
+def is_second_address(text):
+    """Its subnet becomes the migration network of a new pool."""
+    if not is_server_address(text):
+        return False
+    network = ipaddress.ip_interface(text).network
+    return network.prefixlen >= 8 and network.num_addresses > 1 and network.network_address.packed[0] != 0 and not network.is_reserved
+
+
 # A shell reads these options, in update-grub.
 BOOT_OPTIONS = (matches(r"[\w .,:=+%/@-]{0,500}"), "boot options without quotes or brackets")
+DISK = (matches(r"[ -~]{1,200}"), "the serial number of a disk, in quotes")
+CARDS = (lambda value: value and list_of(matches(r"[\w:]{1,17}"), 8)(value), "a list of 1 to 8 names or MAC addresses of cards")
+BOND = (BOND_MODES.__contains__, " or ".join(BOND_MODES))
+VLAN = (lambda value: type(value) is int and 1 <= value <= 4094, "a number from 1 to 4094")
 RULES = {
-    "disk": (matches(r"[ -~]{1,200}"), "the serial number of a disk, in quotes"),
+    "disk": DISK,
+    "mirror_disk": DISK,
     "erase": (is_flag, "true or false"),
     "name": (matches(r"(?!(any|auto|localhost)$)[a-z]([a-z0-9-]{0,48}[a-z0-9])?"),
              "up to 50 small letters, digits and inner dashes, with a letter first, and not any, auto or localhost"),
-    "cards": (lambda value: value and list_of(matches(r"[\w:]{1,17}"), 8)(value), "a list of 1 to 8 names or MAC addresses of cards"),
-    "bond": (BOND_MODES.__contains__, " or ".join(BOND_MODES)),
-    "vlan": (lambda value: type(value) is int and 1 <= value <= 4094, "a number from 1 to 4094"),
+    "cards": CARDS,
+    "bond": BOND,
+    "vlan": VLAN,
     "address": (is_server_address, "the server's IP address with its prefix, such as 10.0.0.11/24"),
     "gateway": (is_address, "an IP address"),
     "dns": (list_of(is_address, 3), "a list of up to 3 IP addresses"),
     "ntp": (list_of(matches(r"[\w.:-]{1,253}"), 8), "a list of up to 8 names or IP addresses"),
+    "second_cards": CARDS,
+    "second_bond": BOND,
+    "second_vlan": VLAN,
+    "second_address": (is_second_address, "the server's IP address with the prefix of its subnet, such as 10.0.1.11/24"),
+    "second_mtu": (lambda value: type(value) is int and 1280 <= value <= 9216, "a number from 1280 to 9216"),
     "password": (lambda value: isinstance(value, str) and value.isprintable() and 10 <= len(value) <= 100, "10 to 100 characters"),
     "pool": (matches(r"[A-Za-z0-9][\w.-]{0,62}"), "1 to 63 letters, digits, dots, dashes and underscores, with a letter or digit first"),
     "token": (matches(r"ovm1\.[\w-]{130,4000}"), "a whole join token, which begins with `ovm1.`"),
@@ -84,11 +102,29 @@ def check_gateway(gateway, address):
         raise Refusal(f"The gateway {gateway} is no other computer in the network {own.network}. Correct the gateway or the address.")
 
 
+def check_subnets(second_address, address):
+    second, first = ipaddress.ip_interface(second_address).network, ipaddress.ip_interface(address).network
+    if second.version == first.version and second.overlaps(first):
+        raise Refusal(f"The subnet {second} of `second_address` overlaps the first one, {first}. Choose another subnet.")
+
+
+def check_second_network(answers, keys):
+    if not any(key.startswith("second_") for key in keys):
+        return
+    for key in "second_cards", "second_address":
+        if key not in keys:
+            raise Refusal(f"The second network lacks the key `{key}`. Add it, with {RULES[key][1]}.")
+    if len(answers.second_cards) > 1 and not answers.second_bond:
+        raise Refusal(f"Several `second_cards` need a bond. Set `second_bond` to {BOND[1]}.")
+    check_subnets(answers.second_address, answers.address)
+
+
 @dataclasses.dataclass(repr=False)
 class Answers:
     """docs/reference/answer-file.md explains each field. Without `pool`, the server joins a pool."""
 
     disk: str = ""
+    mirror_disk: str = ""
     erase: bool = False
     name: str = ""
     cards: list = ()
@@ -98,6 +134,11 @@ class Answers:
     gateway: str = ""
     dns: list = ()
     ntp: list = ()
+    second_cards: list = ()
+    second_bond: str = ""
+    second_vlan: int = 0
+    second_address: str = ""
+    second_mtu: int = 1500
     password: str = ""
     pool: str = ""
     token: str = ""
@@ -142,6 +183,9 @@ def parse(content):
         raise Refusal(f"Several cards need a bond. Set `bond` to {RULES['bond'][1]}.")
     if answers.gateway:
         check_gateway(answers.gateway, answers.address)
+    if answers.mirror_disk == answers.disk:
+        raise Refusal("`mirror_disk` names the same disk as `disk`. Set it to the serial number of the other disk.")
+    check_second_network(answers, values)
     return answers
 
 

@@ -9,6 +9,7 @@ if [ -e /var/lib/ovm/agent.json ]; then
   address=$(sed -nE 's/.*"apiAddress" *: *"([^"]*)".*/\1/p' /var/lib/ovm/agent.json)
   text="The web UI of ovm is at https://$address/
 The first administrator has the name admin.
+When the pool has its servers and storage, test it as root: ovm pool self-test
 
 SHA-256 fingerprint of the certificate, for your browser:
 $(openssl x509 -in $certificate -noout -fingerprint -sha256 | cut -d= -f2 | halves)

@@ -27,6 +27,7 @@ class Disk:
     has_server: bool
     # The reason why nobody may install on this disk, or None.
     blocked_reason: str
+    sector_size: int
 
     def __str__(self):
         return f"{self.path}, {self.size // GIB} GiB, {self.model or 'no model'}, serial number {self.serial or 'unknown'}"
@@ -51,7 +52,7 @@ class Disk:
 
 
 def block_devices():
-    columns = "PATH,TYPE,SIZE,RO,RM,TRAN,MODEL,SERIAL,WWN,PTTYPE,FSTYPE,LABEL,MOUNTPOINT"
+    columns = "PATH,TYPE,SIZE,LOG-SEC,RO,RM,TRAN,MODEL,SERIAL,WWN,PTTYPE,FSTYPE,LABEL,MOUNTPOINT"
     return json.loads(run("lsblk", "--json", "--tree", "--bytes", "--output", columns))["blockdevices"]
 
 
@@ -77,7 +78,8 @@ def among(devices):
     return [
         Disk(path=device["path"], serial=(device["serial"] or "").strip(), model=(device["model"] or "").strip(), size=device["size"],
              contents=sorted({part["fstype"] or "partitions" for part in parts(device) if part["fstype"] or part["pttype"]}),
-             has_server=any(part["label"] == SYSTEM_LABEL for part in parts(device)), blocked_reason=blocked_reason(device, devices))
+             has_server=any(part["label"] == SYSTEM_LABEL for part in parts(device)), blocked_reason=blocked_reason(device, devices),
+             sector_size=device["log-sec"])
         for device in devices if device["type"] == "disk" and device["size"]]
 
 
@@ -87,16 +89,31 @@ def answer_media(devices):
             for part in parts(device) if part["label"] == ANSWERS_LABEL and part["fstype"] in ("vfat", "exfat", "iso9660")]
 
 
-def without_question(answers, disks):
-    """Returns the disk that an answer file may erase."""
-    named = [disk for disk in disks if disk.serial == answers.disk]
+def check_pair(chosen):
+    """Refuses disks that cannot form a mirror. One disk passes."""
+    if len({disk.path for disk in chosen}) < len(chosen):
+        raise Refusal("A mirror needs two different disks. Name each disk once.")
+    if len({disk.sector_size for disk in chosen}) > 1:
+        sizes = " and ".join(str(disk.sector_size) for disk in chosen)
+        raise Refusal(f"The disks have sectors of {sizes} bytes. Choose two disks with the same size of sectors.")
+
+
+def with_serial(serial, disks):
+    named = [disk for disk in disks if disk.serial == serial]
     if len(named) != 1:
-        raise Refusal(f"{len(named)} disks have the serial number {answers.disk}. Choose the disk at the console.")
-    disk = named[0]
-    disk.check()
+        raise Refusal(f"{len(named)} disks have the serial number {serial}. Choose the disk at the console.")
+    named[0].check()
+    return named[0]
+
+
+def without_question(answers, disks):
+    """Returns the disk that an answer file may erase, or the two disks of its mirror."""
+    chosen = [with_serial(serial, disks) for serial in (answers.disk, answers.mirror_disk) if serial]
+    check_pair(chosen)
     # The file that has installed this server may still be there, with its `erase`.
     if installed := next((other for other in disks if other.has_server), None):
         raise Refusal(f"The disk {installed.path} has an ovm server, so no answer file counts. Remove the medium, or answer the questions.")
-    if not answers.erase and (data := disk.data()):
-        raise Refusal(f"The disk {disk.path} is not empty ({data}). If nobody needs its data, add `erase = true` to the answer file.")
-    return disk
+    for disk in chosen:
+        if not answers.erase and (data := disk.data()):
+            raise Refusal(f"The disk {disk.path} is not empty ({data}). If nobody needs its data, add `erase = true` to the answer file.")
+    return chosen

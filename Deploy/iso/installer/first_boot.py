@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import getpass
+import ipaddress
 import itertools
 import json
 import os
@@ -93,6 +94,8 @@ def set_up(answers):
     run("systemctl", "enable", "--no-reload", "--now", "ovm-agent.service")
     if answers.pool and not ovm("account", "show", "admin")["hasPassword"]:
         run("ovm", "account", "password", "admin", text=f"{answers.password}\n")
+    if answers.pool and answers.second_address:
+        run("ovm", "pool", "set", f"--migration-network={ipaddress.ip_interface(answers.second_address).network}")
     if not answers.witness:
         add_local_storage(answers)
 

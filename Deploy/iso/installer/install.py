@@ -6,6 +6,7 @@ import pathlib
 from answers import LARGEST_FILE, Answers, Refusal, for_server
 import console
 import disks
+import layout
 import network
 from programs import run
 import questions
@@ -18,7 +19,7 @@ BEGUN = pathlib.Path("/run/ovm-installation-begun")
 def answer_files(media):
     files = {}
     for medium in media:
-        with system.mounted(medium["path"], pathlib.Path("/run/answers"), "--read-only", "-t", medium["fstype"]) as folder:
+        with layout.mounted(medium["path"], pathlib.Path("/run/answers"), "--read-only", "-t", medium["fstype"]) as folder:
             for path in folder.iterdir():
                 if path.suffix.lower() == ".toml" and not path.name.startswith(".") and path.is_file():
                     with path.open("rb") as file:
@@ -34,7 +35,7 @@ def from_file():
     present = disks.among(devices)
     answers = for_server(answer_files(media), [disk.serial for disk in present])
     console.set_keyboard(answers.keyboard)
-    return answers, disks.without_question(answers, present), network.chosen(answers.cards, network.cards())
+    return answers, disks.without_question(answers, present), network.in_use(answers, network.cards())
 
 
 def from_person():
@@ -46,8 +47,8 @@ def from_person():
     print("Enter takes the value in brackets. Ctrl-C begins again.")
     answers = Answers(serial_console=console.kernel_consoles()[-1].startswith("ttyS"))
     answers.keyboard = console.ask("Keyboard layout, such as us, gb, de or fr", console.set_keyboard, answers.keyboard)
-    disk = questions.interview(answers, disks.among(disks.block_devices()), cards)
-    return answers, disk, network.chosen(answers.cards, cards)
+    chosen = questions.interview(answers, disks.among(disks.block_devices()), cards)
+    return answers, chosen, network.in_use(answers, cards)
 
 
 def decide():
@@ -70,9 +71,9 @@ def decide():
 def main():
     console.announce("\nThis is the installer of ovm.")
     try:
-        answers, disk, cards = decide()
+        answers, chosen, cards = decide()
         BEGUN.touch()
-        system.install(answers, disk, cards)
+        system.install(answers, chosen, cards)
     except (Refusal, OSError) as error:
         console.announce(f"\nThe installation has failed. {error}")
         input("Press Enter to begin again. ")

@@ -2,9 +2,12 @@
 
 import contextlib
 import dataclasses
+import ipaddress
+import json
 import pathlib
 
 from answers import Refusal
+from programs import run
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,8 +42,48 @@ def chosen(words, present):
     return found
 
 
+def check_mtu(mtu, own):
+    for card in own:
+        # A driver without a limit reports 0.
+        largest = json.loads(run("ip", "-json", "-details", "link", "show", "dev", card.name))[0].get("max_mtu")
+        if largest and mtu > largest:
+            raise Refusal(f"The card {card.name} allows an MTU of at most {largest}. Choose a smaller one.")
+
+
+def in_use(answers, present):
+    """The cards of the first network, and then those of the second one."""
+    own = chosen([*answers.cards, *answers.second_cards], present)
+    check_mtu(answers.second_mtu, own[len(answers.cards):])
+    return own
+
+
 def stanza(name, method, options):
     return f"auto {name}\niface {name} {method}\n" + "".join(f"\t{option}\n" for option in options)
+
+
+def bond_options(mode, own):
+    return [f"bond-slaves {' '.join(card.name for card in own)}", f"bond-mode {mode}", "bond-miimon 100"]
+
+
+def vlan_options(port, name, tag):
+    return [f"pre-up ip link add link {port} name {name} type vlan id {tag}", f"post-down ip link delete {name}"]
+
+
+def second_stanzas(answers, own):
+    """This network has no bridge, so no guest reaches it. A bond passes its MTU on to its cards."""
+    mtu = f"mtu {answers.second_mtu}"
+    name, options = ("bond1", bond_options(answers.second_bond, own)) if answers.second_bond else (own[0].name, [])
+    below = []
+    if answers.second_vlan:
+        below = [stanza(name, "inet manual", [*options, mtu])]
+        tagged = f"second{answers.second_vlan}"
+        options = vlan_options(name, tagged, answers.second_vlan)
+        name = tagged
+    options += [f"address {answers.second_address}", mtu]
+    if ipaddress.ip_interface(answers.second_address).version == 4:
+        return [*below, stanza(name, "inet static", options)]
+    # ifup would fail while the card has no link, because it waits for the check of the address.
+    return [*below, stanza(name, "inet6 static", [*options, "dad-attempts 0"])]
 
 
 def interfaces(answers, own):
@@ -53,14 +96,13 @@ def interfaces(answers, own):
     port = own[0].name
     if answers.bond:
         port = "bond0"
-        members = " ".join(card.name for card in own)
-        stanzas.append(stanza(port, "inet manual", [f"bond-slaves {members}", f"bond-mode {answers.bond}", "bond-miimon 100"]))
+        stanzas.append(stanza(port, "inet manual", bond_options(answers.bond, own[:len(answers.cards)])))
     static = "inet static" if answers.ip.version == 4 else "inet6 static"
     address = [f"address {answers.address}"] + ([f"gateway {answers.gateway}"] if answers.gateway else [])
     if answers.vlan:
         # The usual name CARD.TAG can be too long for Linux.
         tagged = f"tag{answers.vlan}"
-        commands = [f"pre-up ip link add link {port} name {tagged} type vlan id {answers.vlan}", f"post-down ip link delete {tagged}"]
+        commands = vlan_options(port, tagged, answers.vlan)
         # Guests without a tag would reach the server through this bridge.
         closed = "up sysctl -q net.ipv6.conf.xenbr0.disable_ipv6=1 net.ipv4.conf.xenbr0.arp_ignore=8 net.ipv4.conf.xenbr0.rp_filter=1"
         stanzas.append(stanza("xenbr0", "inet manual", bridge(port) + [closed]))
@@ -68,11 +110,13 @@ def interfaces(answers, own):
         stanzas.append(stanza("xenbr1", static, address + bridge(tagged)))
     else:
         stanzas.append(stanza("xenbr0", static, address + bridge(port)))
+    if answers.second_address:
+        stanzas += second_stanzas(answers, own[len(answers.cards):])
     return "\n".join(stanzas)
 
 
 def files(answers, own):
-    """The text for each path."""
+    """The text for each path. `own` is the result of `in_use`."""
     texts = {
         "etc/hostname": f"{answers.name}\n",
         "etc/hosts": f"127.0.0.1 localhost\n::1 localhost\n{answers.ip} {answers.name}\n",

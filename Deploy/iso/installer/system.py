@@ -1,8 +1,7 @@
-"""Copies the prepared system to a disk, and makes it this server's own."""
+"""Copies the prepared system to a disk or a mirror, and makes it this server's own."""
 
 import contextlib
 import dataclasses
-import json
 import os
 import pathlib
 import secrets
@@ -11,15 +10,17 @@ import uuid
 
 from answers import Refusal
 from console import announce
-from disks import GIB, MIB, SYSTEM_LABEL, among, block_devices
+from disks import SYSTEM_LABEL, among, block_devices
 import first_boot
+import layout
+from layout import mounted
+import mirror
 import network
 from programs import run
 
 IMAGE = pathlib.Path("/run/live/medium/live/filesystem.squashfs")
 HERE = pathlib.Path(__file__).parent
 TARGET = pathlib.Path("/target")
-BIOS_BOOT = "21686148-6449-6E6F-744E-656564454649"
 
 
 def boot_settings(answers):
@@ -43,40 +44,18 @@ def identity():
     }
 
 
-def partitions(disk):
-    devices = json.loads(run("lsblk", "--json", "--list", "--output", "PATH,TYPE", disk.path))["blockdevices"]
-    return sorted(device["path"] for device in devices if device["type"] == "part")
-
-
-def make_file_systems(disk):
-    """Returns the devices for /boot/efi, / and /OVS."""
-    run("wipefs", "--all", *partitions(disk), disk.path)
-    system_mib = min(64 * GIB, disk.size // 2) // MIB
-    table = f"label: gpt\nsize=1MiB, type={BIOS_BOOT}\nsize=512MiB, type=uefi\nsize={system_mib}MiB, type=linux\ntype=linux\n"
-    run("sfdisk", "--lock", "--wipe-partitions=always", disk.path, text=table)
-    run("udevadm", "settle")
-    _, efi, root, data = partitions(disk)
-    run("mkfs.vfat", "-F", "32", efi)
+def make_file_systems(root, data):
     run("mkfs.ext4", "-F", root)
     run("mkfs.xfs", "-f", data)
     # update-grub names the root by its UUID only if udev has seen that.
     run("udevadm", "trigger", "--settle", root)
-    return efi, root, data
 
 
 def fstab(efi, root, data):
+    """A mirror has no `efi`."""
     mounts = [(root, "/ ext4 errors=remount-ro 0 1"), (efi, "/boot/efi vfat umask=0077 0 2"), (data, "/OVS xfs defaults 0 0")]
-    return "".join(f"UUID={run('blkid', '--probe', '-s', 'UUID', '-o', 'value', device).strip()} {rest}\n" for device, rest in mounts)
-
-
-@contextlib.contextmanager
-def mounted(source, folder, *options):
-    folder.mkdir(parents=True, exist_ok=True)
-    run("mount", *options, source, folder)
-    try:
-        yield folder
-    finally:
-        run("umount", "--recursive", folder)
+    return "".join(f"UUID={run('blkid', '--probe', '-s', 'UUID', '-o', 'value', device).strip()} {rest}\n"
+                   for device, rest in mounts if device)
 
 
 def write(files):
@@ -102,24 +81,10 @@ def configure(answers, cards):
     first_boot.save(answers if answers.pool else dataclasses.replace(answers, password=""), TARGET)
 
 
-def install_boot_loader(disk):
-    """The disk boots with both kinds of firmware. The package grub-cloud-amd64 later updates the same two copies of GRUB."""
-    run("chroot", TARGET, "grub-install", "--target=i386-pc", disk.path)
-    run("chroot", TARGET, "grub-install", "--target=x86_64-efi", "--no-nvram", "--force-extra-removable")
-    write({"etc/grub.d/enable_cloud": ""})
-    run("chroot", TARGET, "update-grub")
-    if os.path.exists("/sys/firmware/efi"):
-        try:
-            run("efibootmgr", "--create", "--disk", disk.path, "--part", 2, "--label", "ovm", "--loader", r"\EFI\debian\grubx64.efi")
-        except Refusal as refusal:
-            announce(f"{refusal}\nIf the server does not boot, choose its disk in the boot menu of the firmware.")
-
-
-def install(answers, disk, cards):
-    if disk not in among(block_devices()):
-        raise Refusal(f"The disk {disk.path} is no longer as it was at your choice. No disk was changed. Choose the disk again.")
-    announce(f"Erasing {disk}")
-    efi, root, data = make_file_systems(disk)
+@contextlib.contextmanager
+def copied(answers, cards, efi, root, data):
+    """Makes the system at TARGET, all but its boot loader."""
+    make_file_systems(root, data)
     with mounted(root, TARGET):
         announce("Copying the system")
         run("unsquashfs", "-force", "-no-progress", "-dest", TARGET, IMAGE)
@@ -130,7 +95,42 @@ def install(answers, disk, cards):
         write({"etc/fstab": fstab(efi, root, data)})
         configure(answers, cards)
         announce("Installing the boot loader")
-        with mounted(efi, TARGET / "boot/efi"):
-            install_boot_loader(disk)
+        yield
+
+
+def install_on_disk(answers, disk, cards):
+    efi, root, data = layout.erase(disk.path, f"size={layout.system_mib(disk.size)}MiB, type=linux", "type=linux")
+    with copied(answers, cards, efi, root, data), mounted(efi, TARGET / "boot/efi"):
+        layout.install_grub(TARGET, disk.path)
+        # The package grub-cloud-amd64 then updates the same two copies of GRUB.
+        write({"etc/grub.d/enable_cloud": ""})
+        run("chroot", TARGET, "update-grub")
+        layout.add_to_firmware(disk.path)
     run("e2label", root, SYSTEM_LABEL)
+
+
+def install_on_mirror(answers, disks, cards):
+    """grub-cloud-amd64 stays switched off, because it would take the array for a disk."""
+    with mirror.created(disks) as arrays, copied(answers, cards, None, mirror.SYSTEM, mirror.DATA):
+        mirror.configure(TARGET, arrays)
+        for disk in disks:
+            mirror.update_boot_loader(TARGET, disk.path)
+        run("chroot", TARGET, "update-grub")
+    # The last new entry is the first one of the firmware.
+    for disk in reversed(disks):
+        layout.add_to_firmware(disk.path)
+        mirror.mark(disk.path)
+
+
+def install(answers, disks, cards):
+    present = among(block_devices())
+    for disk in disks:
+        if disk not in present:
+            raise Refusal(f"The disk {disk.path} is no longer as it was at your choice. No disk was changed. Choose the disk again.")
+    for disk in disks:
+        announce(f"Erasing {disk}")
+    if len(disks) == 1:
+        install_on_disk(answers, disks[0], cards)
+    else:
+        install_on_mirror(answers, disks, cards)
     os.sync()

@@ -30,7 +30,7 @@ FOR_EMULATION = {
 class Computer:
     """With BIOS its media are CDs, and with UEFI they are USB sticks. They stay in the computer after the installation."""
 
-    def __init__(self, number, work, iso, cables, has_uefi=False):
+    def __init__(self, number, work, iso, cables, has_uefi=False, disks=1):
         """`cables` has a value of QEMU's option -netdev for each card."""
         self.name = f"xen{number}"
         self.ip = f"10.77.0.{number}"
@@ -42,9 +42,20 @@ class Computer:
         self.process = None
         self.seen = 0
         self.folder.mkdir(exist_ok=True)
-        run("truncate", "--size=24G", self.disk)
+        # The file for each serial number.
+        self.disks = {}
+        # The sync of a mirror writes zeros, which then take no space.
+        self.disk_options = ",discard=unmap,detect-zeroes=unmap" if disks > 1 else ""
+        self.add_disk("")
+        for place in range(2, disks + 1):
+            self.add_disk(f"-{place}")
         if has_uefi:
             shutil.copy("/usr/share/OVMF/OVMF_VARS_4M.fd", self.folder / "variables")
+
+    def add_disk(self, suffix):
+        file = self.folder / f"disk{suffix}"
+        self.disks[f"DISK-{self.name}{suffix}"] = file
+        run("truncate", "--size=24G", file)
 
     def insert_answers(self, **more):
         answers = {"disk": f"DISK-{self.name}", "name": self.name, "cards": list(self.cards), "address": f"{self.ip}/24"}
@@ -60,8 +71,10 @@ class Computer:
         self.media[1:] = [medium]
 
     def devices(self):
-        yield from ["-device", "VGA", "-device", "virtio-rng-pci", "-drive", f"id=disk,file={self.disk},format=raw,if=none,cache=unsafe"]
-        yield from ["-device", f"virtio-blk-pci,drive=disk,serial=DISK-{self.name},bootindex=9"]
+        yield from ["-device", "VGA", "-device", "virtio-rng-pci"]
+        for index, (serial, file) in enumerate(self.disks.items()):
+            yield from ["-drive", f"id=disk{index},file={file},format=raw,if=none,cache=unsafe{self.disk_options}"]
+            yield from ["-device", f"virtio-blk-pci,drive=disk{index},serial={serial},bootindex={9 + index}"]
         if self.has_uefi:
             yield from ["-drive", "if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.fd"]
             yield from ["-drive", f"if=pflash,format=raw,file={self.folder}/variables", "-device", "qemu-xhci"]

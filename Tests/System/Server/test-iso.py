@@ -3,7 +3,8 @@
 
     test-iso.py ISO PROGRAM GUEST [PART]     PROGRAM is ovm for this computer, and GUEST a disk image
 
-The test ends after PART: found, join, guest, questions or browser. With KEEP=1, the servers keep running after a failure.
+The test ends after PART: found, join, guest, questions or browser. The part mirror runs alone, with two other computers.
+With KEEP=1, the servers keep running after a failure.
 """
 
 import fcntl
@@ -32,9 +33,9 @@ VLAN = 20
 SLOW_ELECTIONS = """sed -i '1a "timing": {"heartbeatMilliseconds": 1000, "electionMilliseconds": 8000},' /var/lib/ovm/agent.json"""
 
 
-def cable(name):
+def cable(name, switch="switch", mtu=1500):
     run("ip", "tuntap", "add", name, "mode", "tap")
-    run("ip", "link", "set", name, "master", "switch", "up")
+    run("ip", "link", "set", name, "mtu", mtu, "master", switch, "up")
     return f"tap,ifname={name},script=no,downscript=no"
 
 
@@ -206,6 +207,84 @@ class Test:
                 expect(server.shows(r"status (\d)")[1], "0")
             self.await_members(3)
 
+    def install_mirror(self, number, has_uefi, **pool):
+        cables = [cable(f"port{number}"), cable(f"quick{number}", "quick", 9000)]
+        server = Computer(number, self.work, self.first.media[0], cables, has_uefi, disks=2)
+        with step(server.name, f"{'UEFI' if has_uefi else 'BIOS'} installs a mirror and a second network, and the server is sound"):
+            first, second = server.cards
+            server.insert_answers(ssh_keys=self.ssh_keys, mirror_disk=f"DISK-{server.name}-2", cards=[first], second_cards=[second],
+                                  second_address=f"10.78.0.{number}/24", second_mtu=9000, **pool)
+            server.switch_on()
+            server.await_installation()
+            # With BIOS, the forgotten CDs must find the label of the mirror.
+            server.media = [] if has_uefi else server.media
+            server.switch_on()
+            key = self.check_banner(server)
+            # The first sync would take the emulated CPU.
+            self.shell(server, f"sysctl dev.raid.speed_limit_max=1000; {SLOW_ELECTIONS}; systemctl restart ovm-agent")
+            until("the agent", lambda: self.shell(server, "ovm pool status"))
+            self.check_server(server)
+            expect(self.missing_disks(server), "0\n0\n")
+        return server, key
+
+    def missing_disks(self, server):
+        return self.shell(server, "findmnt --source /dev/md1 --mountpoint /OVS >/dev/null; cat /sys/block/md[01]/md/degraded")
+
+    def power_off(self, server):
+        self.shell(server, "sync")
+        server.end()
+        server.seen = len(server.console())
+
+    def boot_alone(self, server, serial, file):
+        server.media = []
+        server.disks = {serial: file}
+        server.switch_on()
+        server.banner()
+        expect(self.shell(server, "cat /sys/hypervisor/type") + self.missing_disks(server), "xen\n1\n1\n")
+
+    def mirror(self):
+        run("ip", "link", "add", "quick", "mtu", 9000, "up", "type", "bridge")
+        bios, key = self.install_mirror(4, False, pool="test")
+        self.client = until("the login", lambda: Client(self.program, self.work, bios.ip, key))
+        uefi, _ = self.install_mirror(5, True, token=self.client("pool", "token", "create").strip())
+        with step(bios.name, "a guest and its disk migrate through the second network"):
+            def received():
+                return json.loads(run("ip", "-json", "-stats", "link", "show", "quick5"))[0]["stats64"]["tx"]["bytes"]
+
+            self.await_members(2)
+            self.shell(bios, "ping -c 1 -M do -s 8972 10.78.0.5")
+            self.client.start_guest(self.image, bios.name)
+            before = received()
+            self.client("vm", "migrate", "guest", f"--to={uefi.name}")
+            # The guest has 192 MiB.
+            expect(received() - before > 64 << 20, True)
+            self.shell(uefi, "xl domid guest")
+            self.client("vm", "stop", "guest", "--force", "--yes")
+        with step(uefi.name, "apt brings GRUB on both disks up to date"):
+            each = "for efi in /dev/vd[ab]2; do mount $efi /mnt; {}; umount /mnt; done"
+            self.shell(uefi, each.format("rm -r /mnt/*") + "; apt-get -y remove nano")
+            self.shell(uefi, each.format("ls /mnt/EFI/BOOT/BOOTX64.EFI /mnt/EFI/debian/grub.cfg"))
+        with step(uefi.name, "it boots from its second disk alone, and the pool has an alert"):
+            self.power_off(uefi)
+            self.boot_alone(uefi, *list(uefi.disks.items())[1])
+            until("the alert", lambda: "check/mirror-degraded" in self.client("alert", "ls", "--output=json"), pause=10)
+        with step(uefi.name, "a new disk replaces the first one, and boots alone"):
+            self.power_off(uefi)
+            uefi.add_disk("-new")
+            uefi.switch_on()
+            uefi.banner()
+            self.shell(uefi, f"echo erase | ovm-mirror replace /dev/disk/by-id/virtio-DISK-{uefi.name}-new")
+            until("the copy", lambda: self.missing_disks(uefi) == "0\n0\n", pause=30)
+            until("the end of the alert", lambda: "mirror-degraded" not in self.shell(uefi, "ovm doctor --output=json || true"), pause=10)
+            self.power_off(uefi)
+            self.boot_alone(uefi, *list(uefi.disks.items())[1])
+            uefi.end()
+        with step(bios.name, "it boots from each of its disks alone"):
+            self.power_off(bios)
+            for serial, file in list(bios.disks.items()):
+                self.boot_alone(bios, serial, file)
+                self.power_off(bios)
+
     def start_filer(self):
         run("mount", "-t", "tmpfs", "nfs", "/var/lib/nfs")
         run("mkdir", "-p", "/var/lib/nfs/ganesha", "/run/rpcbind", "/run/ganesha", self.work / "vms", self.work / "backups")
@@ -240,7 +319,7 @@ def main(iso, program, image, last=PARTS[-1]):
     print(f"The disks and the logs of the consoles are in {work}. They stay after a failure.", flush=True)
     test = Test(iso, program, image, work)
     try:
-        for part in PARTS[:PARTS.index(last) + 1]:
+        for part in [last] if last == "mirror" else PARTS[:PARTS.index(last) + 1]:
             getattr(test, part)()
     except Exception as failure:
         if os.environ.get("KEEP"):
@@ -251,4 +330,4 @@ def main(iso, program, image, last=PARTS[-1]):
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:]) if len(sys.argv) in (4, 5) and set(sys.argv[4:]) <= set(PARTS) else sys.exit(__doc__)
+    main(*sys.argv[1:]) if len(sys.argv) in (4, 5) and set(sys.argv[4:]) <= {*PARTS, "mirror"} else sys.exit(__doc__)
