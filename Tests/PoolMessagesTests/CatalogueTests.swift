@@ -19,7 +19,7 @@ struct CatalogueTests {
     /// The codes by the names of their constants.
     private static func declarations() throws -> [String: String] {
         let text = try sources(in: "Sources/Core/PoolModel/Messages").map(\.text).joined()
-        let found = text.matches(of: /let (\w+) = Message\(\s*code: "([a-z0-9-]+)"\)/)
+        let found = text.matches(of: /let (\w+)(?:: Message)? = Message\(\s*code: "([a-z0-9-]+)"\)/)
         return Dictionary(uniqueKeysWithValues: found.map { (String($0.1), String($0.2)) })
     }
 
