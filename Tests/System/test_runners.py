@@ -16,6 +16,9 @@ import run
 sys.path.append(str(Path(__file__).with_name("Benchmarks")))
 import instructions
 
+# The suite must not end before the runner has seen the signal. A program that starts just then misses the runner's own signal.
+INTERRUPT = "kill -TERM $PPID; timeout --foreground 20 tail -f /dev/null"
+
 
 class AllSuites(unittest.TestCase):
     def setUp(self):
@@ -59,7 +62,7 @@ class AllSuites(unittest.TestCase):
         self.assertEqual(self.run_all(), (1, [], {"a": "not built"}))
 
     def test_it_goes_on_after_an_interruption(self):
-        self.define(a="true", b="[ -e .build/again ] || { touch .build/again; kill -TERM $PPID; tail -f /dev/null; }", c="true")
+        self.define(a="true", b=f"[ -e .build/again ] || {{ touch .build/again; {INTERRUPT}; }}", c="true")
         self.assertEqual(self.run_all(), (1, ["a", "b"], {"a": "passed"}))
         self.assertEqual(self.run_all(), (0, ["b", "c"], {"a": "passed", "b": "passed", "c": "passed"}))
         self.assertEqual(self.run_all()[:2], (0, []))
@@ -78,7 +81,7 @@ class AllSuites(unittest.TestCase):
         self.assertEqual(self.run_all()[:2], (0, ["b"]))
 
     def test_a_suite_is_due_after_a_run_without_a_result(self):
-        self.define(a="[ ! -e .build/broken ]", b="[ ! -e .build/hangs ] || { kill -TERM $PPID; tail -f /dev/null; }")
+        self.define(a="[ ! -e .build/broken ]", b=f"[ ! -e .build/hangs ] || {{ {INTERRUPT}; }}")
         self.run_all()
         for name, arguments in ("broken", ["--show", "a"]), ("hangs", ["b"]):
             (self.root / ".build" / name).touch()
