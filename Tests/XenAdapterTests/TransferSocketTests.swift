@@ -250,6 +250,20 @@ private func openSockets() throws -> Set<String> {
         }
     }
 
+    @Test("libxl can write its first bytes, also if the pump was cancelled before")
+    func takesStart() async throws {
+        let socket = try TransferSocket()
+        let task = Task { await socket.pump(to: Stream()) }
+        task.cancel()
+        // A pump without a cancellation needs longer than the cancelled one would.
+        _ = await TransferSocket.warm()
+
+        let written = send(socket.libxls, StreamStart.bytes, StreamStart.bytes.count, Int32(MSG_NOSIGNAL))
+
+        #expect(written == StreamStart.bytes.count)
+        #expect(await task.value == .brokeOff)
+    }
+
     @Test("a program started in the meantime inherits neither end")
     func closesOnExec() throws {
         let socket = try TransferSocket()

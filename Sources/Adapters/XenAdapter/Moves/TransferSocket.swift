@@ -37,6 +37,7 @@ package final class TransferSocket: Sendable {
     /// The last piece is sent only after `finish()`. Until then, libxl on the other server waits for the rest of the domain's memory and
     /// opens no disk. If the pump ends early, libxl's next write fails.
     package func pump(to stream: any TransferStream) async -> PumpEnd {
+        await StreamStart.awaitWriter(of: ours)
         do {
             let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                 .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.readBytes))

@@ -116,6 +116,9 @@ extension XenHypervisor {
     func restore(
         from descriptor: Int32, _ configuration: LibxlDomainConfiguration, _ domain: inout UInt32, _ what: String, _ context: XenContext
     ) throws(XenFailure) {
+        guard StreamStart.isSound(descriptor) else {
+            throw XenFailure(what, reason: "The data with the guest's memory is empty, or its start is damaged.")
+        }
         var parameters = libxl_domain_restore_params()
         library.libxl.libxl_domain_restore_params_init(&parameters)
         defer { library.libxl.libxl_domain_restore_params_dispose(&parameters) }
