@@ -113,11 +113,13 @@ class GuestDisks(unittest.TestCase):
         self.assertEqual(seen.splitlines(), [" ".join(sorted([own, guests])), own])
         self.assertEqual((self.folder / "lvm.conf").read_text().count("ovm-guest-disks"), 1)
 
-    def test_a_filter_of_the_operator_stays(self):
-        text = 'devices {\n\tglobal_filter = [ "r|sdc|" ]\n}\n'
-        (self.folder / "lvm.conf").write_text(text)
-        self.on_server([], f"LVM_SYSTEM_DIR={self.folder} {DEBIAN}/hide-guest-disks")
-        self.assertEqual((self.folder / "lvm.conf").read_text(), text)
+    def test_a_filter_of_the_operator_stays_and_gets_a_warning_if_it_lacks_our_pattern(self):
+        for patterns, warns in ('"r|sdc|"', True), ('\n\t"r|^/dev/ovm-guest-disks/|",\n\t"r|sdc|"', False):
+            text = f"devices {{\n\tglobal_filter = [ {patterns} ]\n}}\n"
+            (self.folder / "lvm.conf").write_text(text)
+            output = self.on_server([], f"LVM_SYSTEM_DIR={self.folder} {DEBIAN}/hide-guest-disks 2>&1")
+            self.assertEqual((self.folder / "lvm.conf").read_text(), text)
+            self.assertEqual("global_filter" in output, warns, output)
 
     def is_guest_disk(self, files, device="disk"):
         """Asks about a device in a sysfs that has only these files."""
