@@ -44,6 +44,22 @@ struct FilerTrialTests {
         #expect(left.isEmpty)
     }
 
+    @Test("a link in the place of the trial's folder changes nothing on the server")
+    func followsNoLink() throws {
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        let ofServer = folder.path + "/server"
+        let link = folder.path + "/link"
+        try #require(mkdir(ofServer, 0o700) == 0)
+        try #require(symlink(ofServer, link) == 0)
+
+        let overrides = FilerTrial.overridesMode(of: link)
+
+        let mode: mode_t = status(ofServer).st_mode & 0o777
+        #expect(!overrides)
+        #expect(mode == 0o700)
+    }
+
     @Test("it is refused if root is squashed")
     func refuses() throws {
         let (result, left) = try trial(keepsRights: false)

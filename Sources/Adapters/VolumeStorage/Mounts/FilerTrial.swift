@@ -73,10 +73,20 @@ struct FilerTrial {
     private static func overridesModes(in point: String) -> Bool {
         let folder: String = "\(point)/\(newName())"
         guard mkdir(folder, 0) == 0 else { return false }
-        defer { for path in [folder + "/inner", folder] { rmdir(path) } }
+        defer { rmdir(folder) }
+        return overridesMode(of: folder)
+    }
+
+    /// The mount of a trial follows links, and a writer of the storage can put one in the place of the folder.
+    static func overridesMode(of folder: String) -> Bool {
+        let descriptor: Int32 = open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
         // An inherited access list can replace the mode of a new folder.
-        _ = chmod(folder, 0)
-        return mkdir(folder + "/inner", 0o700) == 0
+        _ = fchmod(descriptor, 0)
+        guard mkdirat(descriptor, "inner", 0o700) == 0 else { return false }
+        _ = unlinkat(descriptor, "inner", AT_REMOVEDIR)
+        return true
     }
 
     /// All servers try the storage at the same time.
