@@ -86,6 +86,15 @@ struct PlanTests {
         #expect(error?.message.hasPrefix("A pvh machine needs a kernel. Set `kernel`") == true)
     }
 
+    @Test("an hvm machine cannot boot the guest of the self-test")
+    func refusesTestGuestWithQEMU() throws {
+        let specification = try Scene.specification("name = 't'; kernel = 'ovm-self-test'", type: .hvm)
+
+        let error = #expect(throws: XenRefusal.self) { try XenDomainPlan(specification) }
+
+        #expect(error?.message.hasPrefix("An hvm machine cannot boot the guest of the self-test.") == true)
+    }
+
     @Test("the name of an incoming migration is refused, because its console log belongs to another machine")
     func refusesMigrationName() throws {
         let plain = try Scene.specification("name = 't'; kernel = '/k'", type: .pv)

@@ -20,7 +20,13 @@ package struct BootPlan: Hashable, Sendable {
         bootloader = settings.bootloader.map { XenFile.isPygrub($0) ? "pygrub" : $0 }
         bootloaderArguments = Self.arguments(&keys)
         switch type {
-        case .hvm: dropForHardware(&keys)
+        case .hvm:
+            // QEMU would open that name as a file at each migration and each resumption.
+            guard !mustBoot || kernel != XenFile.selfTestKernel else {
+                throw XenRefusal(
+                    cause: "An hvm machine cannot boot the guest of the self-test.", remedy: "Remove `kernel`, or set `type` to \"pvh\".")
+            }
+            dropForHardware(&keys)
         case .pv, .pvh:
             guard mustBoot else { return }
             // Inside the shim, a pvh domain runs a pv kernel.
