@@ -151,6 +151,28 @@ struct SelfTestTests {
         #expect(try ovm("server show \(server) -o json").contains(#/"inMaintenance" ?: ?false/#))
     }
 
+    @Test("the stall ends before the maintenance, also if the agent of the test crashes and the server gets another name")
+    func endsStall() throws {
+        let ovm = try Scene(servers: 3, hasHolders: true)
+        let server = ovm.pool.file.servers[2].name
+        let stalled = "\(ovm.pool.directory(server))/holder/stalled"
+        try ovm("vm stop --all --force --yes")
+        try ovm("pool set --ha-lease 60s")
+        let before = try ovm.objects()
+
+        let test = try ovm.test("--fence \(server) --yes \(server) --no-wait", status: 0)
+        try ovm.wait(for: "the stall") { FileManager.default.fileExists(atPath: stalled) }
+        ovm.pool.kill(test.server)
+        try ovm("server rename \(server) zulu")
+        try ovm.pool.start(test.server)
+
+        try ovm.wait(for: "the end of the maintenance") {
+            try ovm.run("server show zulu -o json").output.contains(#/"inMaintenance" ?: ?false/#)
+        }
+        #expect(!FileManager.default.fileExists(atPath: stalled))
+        try ovm.wait(for: "the removal") { try ovm.objects() == before }
+    }
+
     @Test("refuses unknown names and contradicting options before it makes anything")
     func refuses() throws {
         let ovm = try Scene(servers: 1)

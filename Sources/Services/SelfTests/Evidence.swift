@@ -24,13 +24,28 @@ enum Evidence {
             let isMild: Bool = ServerFault(rawValue: check.code).map { mildFaults.contains($0) } ?? true
             return Finding(check.code, check.cause, remedy: check.remedy, status: isMild ? .warning : .failed)
         }
-        if !server.hasPVH {
+        if server.runsGuests, !server.hasPVH {
             findings.append(
                 Finding(
                     "no-virtualisation", "Server \(server.name) can run only pv guests, so the test uses those.",
                     remedy: "Switch virtualisation on in its firmware.", status: .warning))
         }
         return findings
+    }
+
+    /// Nil if a reset of the server can harm only the one guest that the test has there.
+    ///
+    /// - Parameter servers: all members of the pool.
+    static func obstacle(toResetting name: String, among servers: [ServerDocument]) -> Finding? {
+        if let down = servers.first(where: { !($0.isActive || $0.status == "maintenance") || $0.isGoingDown == true }) {
+            return Finding(
+                "server-down", "The test has not reset server \(name), because server \(down.name) is down or is going down.",
+                remedy: "Bring server \(down.name) back, then repeat the test.")
+        }
+        guard servers.contains(where: { $0.name == name && $0.machineCount > 1 }) else { return nil }
+        return Finding(
+            "server-in-use", "The test has not reset server \(name), because it has got another virtual machine meanwhile.",
+            remedy: "Move or stop that virtual machine, then repeat the test.")
     }
 
     /// Nil if the server has the network.
@@ -64,6 +79,15 @@ enum Evidence {
         return Finding(
             "repository-missing", "Server \(server) does not see the repository \"\(repository.name)\"." + (fault.map { " \($0)" } ?? ""),
             remedy: "Check the server's way to the storage, and that the storage allows this server. Its place is \(repository.location).")
+    }
+
+    /// Nil if the test leaves at least half of the free space to the other machines. Its deleted disks keep their space for a day.
+    static func lackOfSpace(in repository: RepositoryDocument, forMebibytes needed: Int) -> Finding? {
+        guard let free = repository.freeMiB, free < 2 * needed else { return nil }
+        return Finding(
+            "repository-full",
+            "The repository \"\(repository.name)\" has only \(free) MiB free. The test writes nothing there below \(2 * needed) MiB.",
+            remedy: "Enlarge the storage, or free some space. Then repeat the test.")
     }
 
     static func oldCopy(of repository: RepositoryDocument, on server: String) -> Finding? {

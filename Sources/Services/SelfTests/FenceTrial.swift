@@ -33,10 +33,16 @@ struct FenceTrial {
                 digest = try await guest.link.fill(mebibytes: Self.mebibytes)
                 _ = try await guest.link.startWriting()
             }
+            let present: ServerDocument = try await client.server(server)
+            // The test must not end the maintenance of an operator.
+            guard !present.inMaintenance else { throw notActive }
             // The empty server would get the next start. The tag comes first, so that the maintenance ends also after an interruption.
-            _ = try await client.putTag(SelfTestMark.maintenanceKey, server, on: guest.name)
+            _ = try await client.putTag(SelfTestMark.maintenanceKey, String(present.id), on: guest.name)
             _ = try await client.call(API.beginMaintenance, server)
-            let blocks: Int = try await guest.link.status().acknowledged
+            let before: GuestStatus = try await guest.link.status()
+            // The request was checked before the guest's start, which can take minutes.
+            let members: [ServerDocument] = try await client.readAll(API.listServers).elements
+            if let obstacle = Evidence.obstacle(toResetting: server, among: members) { throw obstacle }
             report.announce("Stalling the lease holder of \(server). The watchdog resets that server.")
             let boot: String = try await take(.stall)
             let stalled: ContinuousClock.Instant = ContinuousClock.now
@@ -48,8 +54,13 @@ struct FenceTrial {
             check.server = place
             check.milliseconds = time
             report.announce("Comparing the guest's bytes on \(place).")
-            _ = try await guest.link.status()
-            if let digest { try await guest.compare(blocks: blocks, digest: digest, mebibytes: Self.mebibytes, "After the restart") }
+            guard try await guest.link.status().boot != before.boot else {
+                throw Finding(
+                    "no-restart", "The guest runs on \(place) without a new boot, so the test has proved no restart.",
+                    remedy: "Repeat the test. Do not move its guest or rename the server meanwhile.")
+            }
+            guard let digest else { return }
+            try await guest.compare(blocks: before.acknowledged, digest: digest, mebibytes: Self.mebibytes, "After the restart")
         }
         if let formerBoot { await awaitReturn(after: formerBoot) }
     }
@@ -62,10 +73,7 @@ struct FenceTrial {
                 "not-protected", availability.reason ?? "High availability is off.", remedy: availability.remedy ?? Finding.usualRemedy)
         }
         let active: [ServerDocument] = try await client.readAll(API.listServers).elements.filter { $0.runsGuests && $0.isActive }
-        guard active.contains(where: { $0.name == server }) else {
-            throw Finding(
-                "not-protected", "Server \(server) starts no virtual machine now.", remedy: "End its maintenance, and repeat the test.")
-        }
+        guard active.contains(where: { $0.name == server }) else { throw notActive }
         // A protected disk in another repository would move the slots.
         let shared: [RepositoryDocument] = try await client.repositories().elements.filter {
             $0.servers.contains(server) && $0.servers.count > 1
@@ -94,6 +102,8 @@ struct FenceTrial {
         report.announce("Waiting until \(server) has booted.")
         await report.attempt(SelfTestCheckDocument(.server, server: server), code: "no-return") { _ in
             let isBack: Bool? = try await poll(for: Self.timeToReturn, every: .seconds(1)) {
+                // One missing answer proves no reset, and the holder reboots the server by itself when its stall ends.
+                guard await presentBoot() != boot else { throw noReset }
                 let present: ServerDocument = try await client.server(server)
                 return present.isReachable && present.session?.isOpen == true && present.session?.boot != boot ? true : nil
             }
@@ -112,6 +122,10 @@ struct FenceTrial {
     /// Nil if the server does not answer.
     private func presentBoot() async -> String? {
         do { return try await take(.look) } catch { return nil }
+    }
+
+    private var notActive: Finding {
+        Finding("not-protected", "Server \(server) starts no virtual machine now.", remedy: "End its maintenance, and repeat the test.")
     }
 
     private var noReset: Finding {

@@ -6,10 +6,12 @@ struct Remover {
     private static let timeLimit: Duration = .seconds(120)
 
     private let client: PoolClient
+    private let clients: PoolClients
     private let mark: SelfTestMark
 
-    init(_ client: PoolClient, _ mark: SelfTestMark) {
+    init(_ client: PoolClient, _ clients: PoolClients, _ mark: SelfTestMark) {
         self.client = client
+        self.clients = clients
         self.mark = mark
     }
 
@@ -60,7 +62,9 @@ struct Remover {
     /// The machine goes last, because a later attempt finds its backups and its server's maintenance only through it.
     private func remove(_ machine: MachineDocument, during tasks: [TaskDocument]) async throws {
         for tag in try await client.tags(of: machine.name).tags where tag.key == SelfTestMark.maintenanceKey {
-            _ = try await client.call(API.endMaintenance, tag.value)
+            // The server may have got another name, or may have left the pool.
+            let servers: [ServerDocument] = try await client.readAll(API.listServers).elements
+            if let server = servers.first(where: { String($0.id) == tag.value }) { try await release(server.name) }
             try await client.deleteTag(tag.key, of: machine.name)
         }
         guard machine.server == nil else {
@@ -70,6 +74,15 @@ struct Remover {
         guard tasks.isEmpty else { return }
         try await removeBackups(of: machine)
         _ = try await client.deleteMachine(machine.name, withDisks: true)
+    }
+
+    /// The stall ends first. Otherwise the empty server would get the next start, and the watchdog would reset that machine.
+    private func release(_ server: String) async throws {
+        do { _ = try await clients.take(SelfTestStepRequest(.resume, of: mark.id), on: server) } catch {
+            // A server that is down gets no machine, and its next agent ends the stall.
+            if try await client.server(server).isReachable { throw error }
+        }
+        _ = try await client.call(API.endMaintenance, server)
     }
 
     private func removeBackups(of machine: MachineDocument) async throws {

@@ -70,6 +70,12 @@ final class RepositoryTrial {
             run.report.add(check, Finding("repository-elsewhere", cause, remedy: "Test a server that sees it.", status: .skipped))
             return nil
         }
+        // The disk, its snapshot, the rollback, one in reserve, and a restore from each target.
+        let needed: Int = GuestLayout.diskSize(filling: scope.fillMebibytes).count * (4 + (scope.targets?.count ?? 0))
+        if let lack = Evidence.lackOfSpace(in: repository, forMebibytes: needed) {
+            run.report.add(check, lack)
+            return nil
+        }
         run.report.announce("Making a disk in the repository \(name).")
         var made: TestGuest?
         await run.report.attempt(check, code: "disk-failed") { _ in

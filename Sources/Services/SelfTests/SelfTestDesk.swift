@@ -143,7 +143,7 @@ package final class SelfTestDesk: SelfTestPort {
                 log.debug("Server \(stalled) does not answer. If its lease holder still stalls, its agent ends that.")
             }
         }
-        order.report.add(SelfTestCheckDocument(.cleanup), await Remover(client, order.mark).remove())
+        order.report.add(SelfTestCheckDocument(.cleanup), await Remover(client, clients, order.mark).remove())
     }
 
     private var now: APITime { APITime(milliseconds: clock.now().wall.milliseconds) }

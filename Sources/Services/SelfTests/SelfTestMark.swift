@@ -6,7 +6,7 @@ import PoolModel
 struct SelfTestMark: Hashable, Sendable {
     /// The tag of each machine. Its value is `id`.
     static let tagKey: String = "self-test"
-    /// The tag of a machine for whose sake the run has put a server into maintenance. Its value is the server's name.
+    /// The tag of a machine for whose sake the run has put a server into maintenance. Its value is the server's number.
     static let maintenanceKey: String = "self-test/maintenance"
     private static let opening: String = "self-test-"
     private static let randomBytes: Int = 6

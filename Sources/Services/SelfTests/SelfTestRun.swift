@@ -37,7 +37,9 @@ final class SelfTestRun: Sendable {
         do { scope = try await SelfTestScope(request, client) } catch {
             return report.add(SelfTestCheckDocument(.server), Finding(error, code: "pool-silent"))
         }
-        for server in scope.servers { report.add(SelfTestCheckDocument(.server, server: server.name), all: Evidence.findings(of: server)) }
+        for server in scope.servers + scope.bystanders {
+            report.add(SelfTestCheckDocument(.server, server: server.name), all: Evidence.findings(of: server))
+        }
         guard !scope.active.isEmpty else {
             let cause: String = "None of the chosen servers can start a virtual machine."
             let finding: Finding = Finding("no-server", cause, remedy: "Start a server, or end its maintenance.")
@@ -56,7 +58,7 @@ final class SelfTestRun: Sendable {
     }
 
     /// Makes room for the next guests. The removal at the end reports the objects that stay.
-    func tidy() async { _ = await Remover(client, mark).remove() }
+    func tidy() async { _ = await Remover(client, clients, mark).remove() }
 
     /// The link does not use the API, which would add an event for each question.
     func link(to id: VirtualMachineID) -> GuestLink {

@@ -5,6 +5,8 @@ import PoolModel
 /// The parts of the pool that one run tests.
 struct SelfTestScope: Sendable {
     let servers: [ServerDocument]
+    /// The members that run no guest, such as a witness. Only a test of all servers has them.
+    let bystanders: [ServerDocument]
     let repositories: [RepositoryDocument]
     let networks: [NetworkDocument]
     /// Nil if the run makes no backup.
@@ -17,7 +19,8 @@ struct SelfTestScope: Sendable {
             guard let names, !names.isEmpty else { return isShort ? Array(all.prefix(short)) : all }
             return all.filter { names.contains(name($0)) }
         }
-        let hosts: [ServerDocument] = try await client.readAll(API.listServers).elements.filter(\.runsGuests)
+        let members: [ServerDocument] = try await client.readAll(API.listServers).elements
+        let hosts: [ServerDocument] = members.filter(\.runsGuests)
         let servers: [ServerDocument] = chosen(hosts.filter(\.isActive) + hosts.filter { !$0.isActive }, request.servers, \.name, short: 2)
         // The short form takes the repository and the network that most servers have.
         let stores: [RepositoryDocument] = try await client.repositories().elements.sorted { $0.servers.count > $1.servers.count }
@@ -26,6 +29,7 @@ struct SelfTestScope: Sendable {
         }
         let vaults: [BackupTargetDocument] = try await client.readAll(BackupAPI.listBackupTargets).elements
         self.servers = servers
+        bystanders = isShort || request.servers?.isEmpty == false ? [] : members.filter { !$0.runsGuests }
         repositories = chosen(stores, request.repositories, \.name)
         networks = chosen(nets, request.networks, \.name)
         let ordered: [BackupTargetDocument] = vaults.filter(\.takesTestBackups) + vaults.filter { !$0.takesTestBackups }

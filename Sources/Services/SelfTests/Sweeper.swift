@@ -56,7 +56,7 @@ struct Sweeper: Sendable {
         let finding: Finding?
         do {
             let client: PoolClient = try await clients.ofPool(reason: "self-test \(mark.id) has ended")
-            finding = await Remover(client, mark).remove()
+            finding = await Remover(client, clients, mark).remove()
             await client.shutdown()
         } catch {
             finding = Finding(error, code: "leftovers")
