@@ -32,6 +32,17 @@ struct AuthorTests {
         return .changeMachine(id, change)
     }
 
+    @Test("a user cannot name a machine like one of a self-test")
+    func keepsNamesOfSelfTests() throws {
+        var pool = try TwoGroups()
+        let definition = try PoolScene.definition("self-test-1-aaaaaaaaaaaa-db")
+
+        expectRefused(pool.scene.apply(.createMachine(definition), by: pool.sara), .machineNameTaken)
+
+        pool.scene.apply(.createMachine(definition))
+        #expect(pool.scene.state.machine(named: definition.name) != nil)
+    }
+
     @Test("only a manager removes a manager's value, and it is the user's own afterwards", arguments: GuardedSetting.allCases)
     func guardsSetting(setting: GuardedSetting) throws {
         var pool = try TwoGroups()

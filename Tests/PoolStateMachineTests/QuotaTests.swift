@@ -23,6 +23,21 @@ struct QuotaTests {
         try pool.scene.start(second)
     }
 
+    @Test("Xen's own memory counts if the limits of a machine are out of proportion", arguments: [4_096, 1_000_000])
+    func countsHugeLimit(maximum: Int) throws {
+        var pool = try TwoGroups(quota: GroupQuota(memory: Mebibytes(1_000)))
+        var definition = try PoolScene.definition("wide")
+        definition.requirements.memory = Mebibytes(1_000)
+        definition.requirements.maximumMemory = Mebibytes(maximum)
+        pool.scene.apply(.createMachine(definition), by: pool.sara)
+        let wide = try #require(pool.scene.state.machine(named: definition.name))
+
+        let outcome = pool.scene.apply(.startMachine(wide.id), by: pool.sara)
+
+        if maximum > 4_096 { expectRefused(outcome, .quotaExceeded) }
+        #expect(pool.scene.state.usage(of: pool.shop).memory == Mebibytes(maximum > 4_096 ? 0 : 1_000))
+    }
+
     @Test("the virtual CPUs count too, also for a manager and for a resume")
     func limitsProcessors() throws {
         var pool = try TwoGroups(quota: GroupQuota(virtualCPUs: 1))

@@ -182,12 +182,14 @@ extension PoolState {
     package func account(named name: String) -> Account? { accountTable.account(named: name) }
     package func group(named name: GroupName) -> AccountGroup? { accountTable.group(named: name) }
     package func members(of group: GroupID) -> [Account] { accountTable.members(of: group) }
-    package func usage(of group: GroupID) -> (memory: Mebibytes, virtualCPUs: Int) { machines.usage(of: group, without: nil) }
+    package func usage(of group: GroupID) -> (memory: Mebibytes, virtualCPUs: Int) {
+        machines.usage(of: group, without: nil, QuotaMemory(context))
+    }
 
     func checkQuota(of machine: VirtualMachine, needing new: MachineRequirements, insteadOf former: MachineRequirements? = nil)
         throws(Refused)
     {
-        try accountTable.checkQuota(of: machine, needing: new, insteadOf: former, machines)
+        try accountTable.checkQuota(of: machine, needing: new, insteadOf: former, machines, QuotaMemory(context))
     }
 
     func checkQuota(of group: GroupID?, for added: Mebibytes) throws(Refused) {

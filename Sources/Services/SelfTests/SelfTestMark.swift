@@ -1,14 +1,15 @@
 import PoolModel
+import PoolStateMachine
 
 /// The mark of the objects of one run. It names the server of the run, so each agent can tell whether the run may still need them.
 ///
-/// Anybody can choose a name. So an object counts only if it also has no owner and no group: root of a server has made it.
+/// No user can give a machine such a name. An object counts only if it also has no owner and no group: root of a server has made it.
 struct SelfTestMark: Hashable, Sendable {
     /// The tag of each machine. Its value is `id`.
     static let tagKey: String = "self-test"
     /// The tag of a machine for whose sake the run has put a server into maintenance. Its value is the server's number.
     static let maintenanceKey: String = "self-test/maintenance"
-    private static let opening: String = "self-test-"
+    private static let opening: String = PoolState.openingOfSelfTests
     private static let randomBytes: Int = 6
 
     let server: ServerID

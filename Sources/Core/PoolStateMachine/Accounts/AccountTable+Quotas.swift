@@ -7,16 +7,18 @@ extension AccountTable {
     /// - Parameter former: the size that the machine has now. A value that does not grow is always allowed, because the quota may be
     ///   newer than the machine's start.
     func checkQuota(
-        of machine: VirtualMachine, needing new: MachineRequirements, insteadOf former: MachineRequirements?, _ machines: MachineTable
+        of machine: VirtualMachine, needing new: MachineRequirements, insteadOf former: MachineRequirements?, _ machines: MachineTable,
+        _ memory: QuotaMemory
     ) throws(Refused) {
         guard let group = machine.group.flatMap({ groups[$0] }), group.quota != GroupQuota() else { return }
-        let used = machines.usage(of: group.id, without: machine.id)
-        if let limit = group.quota.memory, new.memory > former?.memory ?? .zero, used.memory + new.memory > limit {
+        let used = machines.usage(of: group.id, without: machine.id, memory)
+        let needed: Mebibytes = memory.of(new)
+        if let limit = group.quota.memory, needed > former.map(memory.of) ?? .zero, used.memory + needed > limit {
             throw Refused(
                 .quotaExceeded,
                 .memoryQuotaExceeded(
-                    group: group.name, limit: limit, tooLarge: new.memory > limit, used: used.memory, vm: machine.name, needed: new.memory,
-                    mebibytes: (used.memory + new.memory).count))
+                    group: group.name, limit: limit, tooLarge: needed > limit, used: used.memory, vm: machine.name, needed: needed,
+                    mebibytes: (used.memory + needed).count))
         }
         if let limit = group.quota.virtualCPUs, new.virtualCPUs > former?.virtualCPUs ?? 0, used.virtualCPUs + new.virtualCPUs > limit {
             throw Refused(

@@ -28,10 +28,10 @@ extension MachineTable {
     func machine(named name: VirtualMachineName) -> VirtualMachine? { named(name).flatMap { self[$0] } }
 
     /// The resources that the machines of a group use now, without one of them. Machines that the pool will start by itself count too.
-    func usage(of group: GroupID, without left: VirtualMachineID? = nil) -> (memory: Mebibytes, virtualCPUs: Int) {
+    func usage(of group: GroupID, without left: VirtualMachineID?, _ memory: QuotaMemory) -> (memory: Mebibytes, virtualCPUs: Int) {
         var sum = (memory: Mebibytes.zero, virtualCPUs: 0)
         for machine in self.of(group).compactMap({ self[$0] }) where machine.usesQuota && machine.id != left {
-            sum.memory = sum.memory + machine.reserved.memory
+            sum.memory = sum.memory + memory.of(machine.reserved)
             sum.virtualCPUs += machine.reserved.virtualCPUs
         }
         return sum
