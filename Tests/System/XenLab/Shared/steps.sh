@@ -93,6 +93,8 @@ token() { pool pool token create -o json | value 'd["results"][0]["token"]'; }
 set_clock() { in_dom0 "-$1" "date -s @$((EPOCHSECONDS + 15))" >/dev/null; }
 # enters SERVER COMMAND: bootstraps or joins, and starts the agent.
 enters() {
+  # The first start of the program is slow. Meanwhile, the clock of the other server would fall too far behind.
+  in_dom0 "-$1" "ovm doctor || true" >/dev/null
   on_both set_clock
   in_dom0 "-$1" "ovm pool $2 --address 10.77.0.$1:8899 --query 10.77.0.$1:4443 --no-start"
   slow_down "$1"
