@@ -1,5 +1,6 @@
 import APIClient
 import APIDocuments
+import PoolModel
 import SelfTestGuest
 
 /// Takes one guest with a disk through all servers of a repository, and then through a snapshot and a backup.
