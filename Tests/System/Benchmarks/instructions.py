@@ -15,6 +15,8 @@ from bench import wait
 COUNTS = pathlib.Path(__file__).with_name("instructions.json")
 ALLOWED_PERCENT = 10
 MACHINES, WARM_UPS, IDLE_SECONDS = 300, 20, 6
+# In its first seconds, a pool searches all machines for plain secrets. That is no part of an operation.
+SETTLING_SECONDS = 40
 # A count must span many rounds of the agent's timers. So the cheap operations are repeated more often.
 USUAL_REPEATS = MACHINES - WARM_UPS
 REPEATS = {"read a tag": 900, "read a machine": 600, "list the machines": 60, "start and stop a machine": 40}
@@ -122,6 +124,8 @@ def count_operations(agent):
     agent.send("PATCH", "/v1/pool/settings", {"highAvailability": {"slots": "none"}})
     for number in range(MACHINES):
         create(agent, f"m{number}")
+    time.sleep(SETTLING_SECONDS)
+    agent.connection.close()
     agent.tell("instrumentation", "on")
     counts = {}
     for name, operation in operations(agent).items():
