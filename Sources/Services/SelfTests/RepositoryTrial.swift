@@ -57,7 +57,7 @@ final class RepositoryTrial {
         -> (RepositoryTrial, [String])?
     {
         let name: String = repository.name
-        let isShared: Bool = Evidence.isShared(repository, among: scope.servers)
+        let isShared: Bool = await run.wasShared(repository) || Evidence.isShared(repository, among: scope.servers)
         for server in scope.active {
             guard let finding = Evidence.finding(of: repository, on: server.name, isShared: isShared) else { continue }
             run.report.add(SelfTestCheckDocument(.repository, server: server.name, repository: name), finding)

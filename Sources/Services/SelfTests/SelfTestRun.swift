@@ -30,6 +30,16 @@ final class SelfTestRun: Sendable {
         self.consoles = consoles
     }
 
+    /// Whether the repository has a mark. It gets one as soon as two servers see it, and keeps it when one of them loses its mount.
+    func wasShared(_ repository: RepositoryDocument) async -> Bool {
+        let number: UInt64 = repository.id
+        let read: GatewayRead<Bool> = await pool.read(.stale, seenBy: .everything) { state, _ in
+            state.repositories.contains { $0.id.number == number && $0.mark != nil }
+        }
+        guard case .value(let hasMark, _) = read else { return false }
+        return hasMark
+    }
+
     /// Carries out all checks. The caller removes the last objects, also if the task is cancelled.
     func perform(_ request: SelfTestRequest) async {
         if let server = request.fence { return await FenceTrial(self, server: server).perform() }
