@@ -30,7 +30,7 @@ final class SelfTestRun: Sendable {
         self.consoles = consoles
     }
 
-    /// Whether the repository has a mark. It gets one as soon as two servers see it, and keeps it when one of them loses its mount.
+    /// Whether the repository has a mark. It gets one when a guest uses it while two servers see it, and keeps it for good.
     func wasShared(_ repository: RepositoryDocument) async -> Bool {
         let number: UInt64 = repository.id
         let read: GatewayRead<Bool> = await pool.read(.stale, seenBy: .everything) { state, _ in

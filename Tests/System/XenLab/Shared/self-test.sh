@@ -115,6 +115,11 @@ part_faults() {
       pool storage create /srv/$name --name $name
       until_true $PATIENCE "is_seen $name"
     done
+    pool disk create used$round --size 4M --repository $half
+    machine user pvh cryptomgr.notests "disk = [\"$(path used$round),raw,xvda,w\"]"
+    pool vm start user
+    pool vm stop user --force
+    pool vm delete user --disks --yes
     cp -a "$store/three/$twin" "$store/three/copy$round"
     in_dom0 -2 "umount --lazy /srv/$twin /srv/$half"
     mounts 2 copy$round $twin
