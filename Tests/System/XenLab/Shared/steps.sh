@@ -93,10 +93,11 @@ token() { pool pool token create -o json | value 'd["results"][0]["token"]'; }
 set_clock() { in_dom0 "-$1" "date -s @$((EPOCHSECONDS + 15))" >/dev/null; }
 # enters SERVER COMMAND: bootstraps or joins, and starts the agent.
 enters() {
-  # The first start of the program is slow. Meanwhile, the clock of the other server would fall too far behind.
-  in_dom0 "-$1" "ovm doctor || true" >/dev/null
   on_both set_clock
+  # The second server is not slow yet, so its clock gains on that of the first during the join.
+  [ "$1" = 1 ] || in_dom0 "-$1" "date -s @$((EPOCHSECONDS - 8))" >/dev/null
   in_dom0 "-$1" "ovm pool $2 --address 10.77.0.$1:8899 --query 10.77.0.$1:4443 --no-start"
+  set_clock "$1"
   slow_down "$1"
   in_dom0 "-$1" "systemctl enable --no-reload ovm-agent; systemctl start ovm-agent; sync"
 }
