@@ -119,7 +119,8 @@ part_faults() {
     machine user pvh cryptomgr.notests "disk = [\"$(path used$round),raw,xvda,w\"]"
     pool vm start user
     pool vm stop user --force
-    pool vm delete user --disks --yes
+    pool vm delete user
+    pool disk delete used$round
     cp -a "$store/three/$twin" "$store/three/copy$round"
     in_dom0 -2 "umount --lazy /srv/$twin /srv/$half"
     mounts 2 copy$round $twin
