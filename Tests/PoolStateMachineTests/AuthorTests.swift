@@ -32,6 +32,17 @@ struct AuthorTests {
         return .changeMachine(id, change)
     }
 
+    @Test("a user cannot boot the guest of the self-test")
+    func keepsTestGuest() throws {
+        var pool = try TwoGroups()
+        let definition = try PoolScene.definition("spy", configuration: "name = 'spy'\ntype = 'pvh'\nkernel = 'ovm-self-test'")
+
+        expectRefused(pool.scene.apply(.createMachine(definition), by: pool.sara), .administratorNeeded)
+
+        pool.scene.apply(.createMachine(definition))
+        #expect(pool.scene.state.machine(named: definition.name) != nil)
+    }
+
     @Test("a user cannot name a machine like one of a self-test")
     func keepsNamesOfSelfTests() throws {
         var pool = try TwoGroups()

@@ -1,5 +1,6 @@
 import MachineLifecycle
 import PoolModel
+import VMConfigFile
 
 /// The one review of a virtual machine's settings. A creation, an edit and a change of a device all pass it, so none can skip a check.
 /// The lock and the owner of a machine are checked before, for every request.
@@ -36,6 +37,7 @@ struct MachineReview {
         try checkAutostart(machine.autostart, insteadOf: former?.autostart ?? AutostartSettings())
         let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
         try HostAccessReview(state).requireAccess(to: hostSettings, disks, creating: plan)
+        try checkKernel(of: machine, replacing: former)
         try HostAccessReview(state).requireOwnGroup(of: disks, for: machine)
         try requireOnce(disks, in: machine)
         if !machine.requirements.devices.isEmpty { try PassthroughReview(of: machine, state).approve(replacing: former) }
@@ -46,6 +48,19 @@ struct MachineReview {
         var approval = addingAddresses(to: machine.requirements, keeping: known)
         approval.requirements.interfaces = try InterfaceReview(of: machine, state).complete(approval.requirements.interfaces)
         return approval
+    }
+
+    /// The guest of the self-test would show a user the server's kernel and its options. It is no host setting, because a restore of
+    /// that guest must need no confirmation.
+    private func checkKernel(of machine: VirtualMachine, replacing former: VirtualMachine?) throws(Refused) {
+        func isTestGuest(_ text: String) -> Bool {
+            guard text.contains(bytes: Array("kernel".utf8)) else { return false }
+            do { return try DomainConfigurationText.parse(text, file: "vm.cfg").settings.kernel == XenFile.selfTestKernel } catch {
+                return false
+            }
+        }
+        guard state.presentAuthor == .user, isTestGuest(machine.configuration), !isTestGuest(former?.configuration ?? "") else { return }
+        try HostAccessReview(state).requireAccess(to: [.key("kernel")], [])
     }
 
     /// A stored machine keeps its number, also through a backup or an adoption. So it can still be changed and restored.
