@@ -2,8 +2,11 @@
 
 import dataclasses
 import ipaddress
+import json
 import re
 import tomllib
+
+import credentials
 
 BOND_MODES = ("active-backup", "802.3ad")
 LARGEST_FILE = 65536
@@ -81,24 +84,47 @@ RULES = {
     "token": (matches(r"ovm1\.[\w-]{130,4000}"), "a whole join token, which begins with `ovm1.`"),
     "witness": (is_flag, "true or false"),
     "keyboard": (matches(r"[a-z]{2,8}"), "a layout such as us, gb, de or fr"),
-    "ssh_keys": (list_of(matches(r"(ssh|ecdsa|sk)-\S+ [\w+/=]+( [ -~]*)?"), 20), "a list of up to 20 public SSH keys"),
+    "ssh_keys": (list_of(lambda key: isinstance(key, str), 20), "a list of up to 20 public SSH keys"),
     "serial_console": (is_flag, "true or false"),
     "xen_options": BOOT_OPTIONS,
     "linux_options": BOOT_OPTIONS,
 }
 
 
+def check_password(password: str) -> None:
+    if credentials.is_sample(password):
+        raise Refusal("The `password` is the sample of the manual, which everybody can read. Choose your own, such as four random words.")
+    if credentials.is_common(password):
+        raise Refusal("The `password` is among the first ones that an attacker tries. Choose another one, such as four random words.")
+
+
+def check_ssh_keys(keys: list[str]) -> None:
+    for place, key in enumerate(keys, 1):
+        if not credentials.is_public_key(key):
+            raise Refusal(f"Key {place} of `ssh_keys` is not one whole public SSH key. Copy the whole line of its .pub file. "
+                          "`ssh-keygen -i -f FILE` makes that line from a public key of PuTTY.")
+
+
 def checked(key, value):
     accepts, wanted = RULES[key]
+    # Some hashes are also too long, which is not the cause.
+    if key == "password" and isinstance(value, str) and credentials.is_hash(value):
+        raise Refusal("The `password` is a hash, and the installer would take its characters as the password. Enter the password itself.")
     if not accepts(value):
         raise Refusal(f"The value of `{key}` is not valid. Enter {wanted}.")
+    if key == "password":
+        check_password(value)
+    if key == "ssh_keys":
+        check_ssh_keys(value)
     return value
 
 
 def check_gateway(gateway, address):
     router, own = ipaddress.ip_address(gateway), ipaddress.ip_interface(address)
     is_near = router in own.network or (router.is_link_local and router.version == own.version == 6)
-    if not is_near or router == own.ip:
+    # In IPv6, the first address of a subnet stands for its routers.
+    is_edge = own.version == 4 and own.network.num_addresses > 2 and router in (own.network.network_address, own.network.broadcast_address)
+    if not is_near or is_edge or router == own.ip:
         raise Refusal(f"The gateway {gateway} is no other computer in the network {own.network}. Correct the gateway or the address.")
 
 
@@ -162,11 +188,15 @@ def parse(content):
     if len(content) > LARGEST_FILE:
         raise Refusal(f"The file has more than {LARGEST_FILE} bytes. Shorten it.")
     try:
-        values = tomllib.loads(content.decode("utf-8-sig"))
+        values = tomllib.loads(content.decode(json.detect_encoding(content)))
+    except UnicodeError:
+        raise Refusal("The file is not text in UTF-8 or UTF-16. Save it as UTF-8.") from None
+    except RecursionError:
+        raise Refusal("The file has too many brackets inside each other. No value needs more than one pair.") from None
     except ValueError as error:
         # The rest of the error can quote a part of the password.
         place = "".join(re.findall(r" \(at line \d+, column \d+\)$", str(error)))
-        raise Refusal(f"The file is not valid TOML in UTF-8{place}. Correct it.") from None
+        raise Refusal(f"The file is not valid TOML{place}. Correct it.") from None
     for key, value in values.items():
         if key not in RULES:
             raise Refusal(f"The key {key[:40]!r} is unknown. Use only these: {', '.join(RULES)}.")

@@ -68,7 +68,7 @@ def configure(answers, cards):
     write(network.files(answers, cards) | identity())
     write({"etc/default/grub.d/installer.cfg": boot_settings(answers)})
     write({"etc/ovm-firewall.nft": (HERE / "firewall.nft").read_text()})
-    write({"root/.ssh/authorized_keys": "".join(f"{key}\n" for key in answers.ssh_keys)})
+    write({"root/.ssh/authorized_keys": "".join(f"{key.strip()}\n" for key in answers.ssh_keys)})
     run("cp", "-a", "--parents", "/etc/default/keyboard", "/etc/console-setup", HERE, TARGET)
     for kind in "ed25519", "ecdsa":
         run("ssh-keygen", "-t", kind, "-N", "", "-C", answers.name, "-f", TARGET / f"etc/ssh/ssh_host_{kind}_key")

@@ -17,6 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "Deploy/iso/installer"))
 
 from answers import RULES, Answers, Refusal, for_server, parse
+import credentials
 import disks
 import first_boot
 from guest_contents import loop
@@ -66,10 +67,63 @@ class AnswerFiles(InstallerTest):
         page = (ROOT / "docs/reference/answer-file.md").read_text()
         self.assertEqual(re.findall(r"(?m)^\| `(\w+)` ", page), list(RULES))
         self.assertEqual(list(vars(Answers())), list(RULES))
-        self.assertEqual(parse(re.search(r"(?s)```toml\n(.*?)```", page)[1].encode()).vlan, 20)
+        example = re.search(r"(?s)```toml\n(.*?)```", page)[1]
+        self.refused("sample of the manual", parse, example.encode())
+        self.assertEqual(parse(re.sub(r'password = ".*"', f'password = "{PASSWORD}"', example).encode()).vlan, 20)
 
     def test_a_file_from_windows(self):
-        self.assertEqual(parse(b"\xef\xbb\xbf" + file().replace(b"\n", b"\r\n")).password, PASSWORD)
+        password = " grüne Bäume am Weg "
+        text = f'{file(password=None).decode()}password = "{password}"\n'
+        clean = parse(text.encode())
+        self.assertEqual(clean.password, password)
+        for encoding in "utf-8", "utf-16-le", "utf-16-be":
+            for end in "\n", "\r\n", " \t\r\n":
+                with self.subTest(encoding=encoding, end=end):
+                    self.assertEqual(parse(("\ufeff" + text.replace("\n", end)).encode(encoding)), clean)
+        self.refused("Save it as UTF-8", parse, text.encode("cp1252"))
+        self.refused("Save it as UTF-8", parse, text.encode("utf-16")[:-1])
+
+    def test_deep_nesting_is_a_refusal(self):
+        for start in b"[", b"{a=":
+            self.refused("brackets", parse, file() + b"dns = " + start * 10000)
+
+    def test_only_a_whole_ssh_key_counts(self):
+        for kind in "ed25519", "ecdsa", "rsa":
+            private = self.folder / kind
+            programs.run("ssh-keygen", "-t", kind, "-N", "", "-C", "jürgen@büro 2", "-f", private)
+            programs.run("ssh-keygen", "-s", private, "-I", "name", f"{private}.pub")
+            key = private.with_suffix(".pub").read_text()
+            name, body = key.split()[:2]
+            good = [key, key.strip(), f"{name} {body}", f"{name}\t{body} \r\n"]
+            self.assertEqual(parse(file(ssh_keys=good)).ssh_keys, good)
+            wrong = [f"{name} {body[:40]}", f"{name} {body[:-4]} me", f"{name} {body[:40]} {body[40:]}", f"ssh-dss {body}", key + key, "",
+                     f"ssh-host {key}", private.read_text(), pathlib.Path(f"{private}-cert.pub").read_text(),
+                     programs.run("ssh-keygen", "-e", "-f", private)]
+            for place, text in enumerate(wrong):
+                with self.subTest(kind=kind, place=place):
+                    self.refused("Key 2 of `ssh_keys`", parse, file(ssh_keys=[key, text]))
+
+    def test_root_gets_no_hash_and_no_common_password(self):
+        def joining(password):
+            return parse(file(pool=None, token=TOKEN, password=password)).password
+
+        for text in "$6$secret$" + "aB3./" * 19, "$y$j9T$secret$" + "aB3./" * 8, "$2b$12$" + "aB3./" * 10, "{SSHA}" + "aB3+" * 8:
+            self.refused("is a hash", joining, text)
+        for text in "1234567890", "Password123!", "2024-secret-1", "abababababab", "QWERTYUIOPAS":
+            self.refused("attacker", joining, text)
+        for text in "$5 for a cup of tea", "$6$is-my-price", "8302957146", "a test of the root":
+            self.assertEqual(joining(text), text)
+
+    def test_the_common_passwords_are_those_of_the_pool(self):
+        source = (ROOT / "Sources/Ports/APIDocuments/Accounts/SessionDocuments.swift").read_text()
+        for name, ours in ("words", credentials.COMMON_WORDS), ("rows", credentials.KEY_ROWS):
+            self.assertEqual(tuple(re.findall(r'"(.*?)"', re.search(rf"(?s)static let {name}\b.*?\[(.*?)\]", source)[1])), ours)
+
+    def test_gateways_at_the_ends_of_a_subnet(self):
+        for gateway in "10.0.0.255", "10.0.0.0":
+            self.refused("no other computer", parse, file(gateway=gateway))
+        for address, gateway in ("10.0.0.1/31", "10.0.0.0"), ("10.0.1.11/23", "10.0.0.255"), ("fd00::11/64", "fd00::"):
+            self.assertEqual(parse(file(address=address, gateway=gateway)).gateway, gateway)
 
     def test_a_wrong_value_is_refused_by_its_key(self):
         wrong = {
