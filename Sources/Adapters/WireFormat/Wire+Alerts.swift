@@ -96,13 +96,18 @@ extension WireAlertSettings {
         if let text = change.mailPassword { mailPassword = text }
         if let text = change.webhook { webhook = text }
         if let text = change.proxy { proxy = text }
+        guard let client = change.mailClient else { return }
+        mailClient.tokenURL = client.tokenURL
+        mailClient.id = client.id
+        mailClient.scope = client.scope
     }
 
     fileprivate var model: AlertSettingsChange {
         AlertSettingsChange(
             mailTo: changesMailTo ? mailTo : nil, mailFrom: hasMailFrom ? mailFrom : nil, mailServer: hasMailServer ? mailServer : nil,
-            mailUser: hasMailUser ? mailUser : nil, mailPassword: hasMailPassword ? mailPassword : nil, webhook: hasWebhook ? webhook : nil,
-            proxy: hasProxy ? proxy : nil)
+            mailUser: hasMailUser ? mailUser : nil, mailPassword: hasMailPassword ? mailPassword : nil,
+            mailClient: hasMailClient ? MailClient(tokenURL: mailClient.tokenURL, id: mailClient.id, scope: mailClient.scope) : nil,
+            webhook: hasWebhook ? webhook : nil, proxy: hasProxy ? proxy : nil)
     }
 }
 

@@ -12,10 +12,13 @@ package struct AlertSettings: Hashable, Sendable, CustomStringConvertible, Custo
     /// `smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`. Without it, the `sendmail` of the sending server takes the mail.
     package var mailServer = ""
     package var mailUser = ""
+    /// The password of the user, or the secret of `mailClient`.
     package var mailPassword = ""
+    /// Nil for a login with a password. It needs format 2.
+    package var mailClient: MailClient?
     /// An `http://` or `https://` URL.
     package var webhook = ""
-    /// `http://HOST[:PORT]`, for the webhook.
+    /// `http://HOST[:PORT]`, for the webhook and for the tokens of `mailClient`.
     package var proxy = ""
 
     package init() {}
@@ -28,7 +31,9 @@ package struct AlertSettings: Hashable, Sendable, CustomStringConvertible, Custo
 
     /// The values that decide where this channel leads.
     package func values(of channel: AlertChannel) -> [String] {
-        channel == .mail ? [mailFrom, mailServer, mailUser, mailPassword] + mailTo : [webhook, proxy]
+        guard channel == .mail else { return [webhook, proxy] }
+        let client: [String] = mailClient.map { [$0.tokenURL, $0.id, $0.scope, proxy] } ?? []
+        return [mailFrom, mailServer, mailUser, mailPassword] + client + mailTo
     }
 
     package var description: String { "alerts by \(channels.map(\.rawValue))" }
@@ -43,8 +48,10 @@ package struct AlertSettings: Hashable, Sendable, CustomStringConvertible, Custo
         next.mailFrom = change.mailFrom ?? mailFrom
         next.mailServer = change.mailServer ?? mailServer
         next.mailUser = change.mailUser ?? (next.mailServer.isEmpty ? "" : mailUser)
+        // A new secret without a client is a password. So no password reaches the issuer of the tokens.
+        next.mailClient = change.mailClient ?? (change.mailPassword == nil && !next.mailUser.isEmpty ? mailClient : nil)
         // The stored password must not reach another server or account.
-        let isSameLogin = next.mailServer == mailServer && next.mailUser == mailUser
+        let isSameLogin = next.mailServer == mailServer && next.mailUser == mailUser && next.mailClient == mailClient
         next.mailPassword = change.mailPassword ?? (isSameLogin ? mailPassword : "")
         next.webhook = change.webhook ?? webhook
         next.proxy = change.proxy ?? proxy
@@ -59,9 +66,20 @@ package struct AlertSettings: Hashable, Sendable, CustomStringConvertible, Custo
         guard Self.isPlain(mailUser), Self.isPlain(mailPassword), !mailUser.utf8.contains(UInt8(ascii: ":")) else {
             return .alertLoginInvalid(limit: Self.textBytes)
         }
+        if let mailClient, let message = flaw(of: mailClient) { return message }
         guard mailUser.isEmpty == mailPassword.isEmpty, mailUser.isEmpty || !mailServer.isEmpty else { return .alertLoginIncomplete }
         guard webhook.isEmpty || Self.isWebhook(webhook) else { return .alertWebhookInvalid(limit: PoolLimits.urlBytes) }
         return proxy.isEmpty || Self.isServer(proxy, ["http://"]) ? nil : .alertProxyInvalid
+    }
+
+    private func flaw(of client: MailClient) -> Message? {
+        let texts: [String] = [client.tokenURL, client.id, client.scope]
+        guard !(texts + [mailServer, mailUser, mailPassword]).contains("") else { return .alertClientIncomplete }
+        // The API shows the URL, so it must have no login.
+        let hasLogin: Bool = client.tokenURL.utf8.contains(UInt8(ascii: "@"))
+        let isURL: Bool = client.tokenURL.hasPrefix("https://") && Self.isWebhook(client.tokenURL) && !hasLogin
+        let areShort: Bool = texts.allSatisfy { $0.utf8.count <= Self.textBytes && Self.isPlain($0) }
+        return isURL && areShort && Self.consists(client.id.utf8, ofWordsAnd: ".-_:/@") ? nil : .alertClientInvalid(limit: Self.textBytes)
     }
 
     private static func isPlain(_ text: String) -> Bool {
@@ -118,18 +136,21 @@ package struct AlertSettingsChange: Hashable, Sendable, CustomStringConvertible,
     package var mailServer: String?
     package var mailUser: String?
     package var mailPassword: String?
+    /// Makes `mailPassword` the secret of this client. A `mailPassword` without it removes the client.
+    package var mailClient: MailClient?
     package var webhook: String?
     package var proxy: String?
 
     package init(
         mailTo: [String]? = nil, mailFrom: String? = nil, mailServer: String? = nil, mailUser: String? = nil, mailPassword: String? = nil,
-        webhook: String? = nil, proxy: String? = nil
+        mailClient: MailClient? = nil, webhook: String? = nil, proxy: String? = nil
     ) {
         self.mailTo = mailTo
         self.mailFrom = mailFrom
         self.mailServer = mailServer
         self.mailUser = mailUser
         self.mailPassword = mailPassword
+        self.mailClient = mailClient
         self.webhook = webhook
         self.proxy = proxy
     }
@@ -138,7 +159,7 @@ package struct AlertSettingsChange: Hashable, Sendable, CustomStringConvertible,
     package init(to settings: AlertSettings) {
         self.init(
             mailTo: settings.mailTo, mailFrom: settings.mailFrom, mailServer: settings.mailServer, mailUser: settings.mailUser,
-            mailPassword: settings.mailPassword, webhook: settings.webhook, proxy: settings.proxy)
+            mailPassword: settings.mailPassword, mailClient: settings.mailClient, webhook: settings.webhook, proxy: settings.proxy)
     }
 
     package var description: String { "a change of the alert settings" }

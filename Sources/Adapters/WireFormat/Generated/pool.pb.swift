@@ -7972,6 +7972,15 @@ nonisolated struct WireAlertSettings: Sendable {
   /// Clears the value of `proxy`. Subsequent reads from it will return its default value.
   mutating func clearProxy() {self._proxy = nil}
 
+  var mailClient: WireMailClient {
+    get {_mailClient ?? WireMailClient()}
+    set {_mailClient = newValue}
+  }
+  /// Returns true if `mailClient` has been explicitly set.
+  var hasMailClient: Bool {self._mailClient != nil}
+  /// Clears the value of `mailClient`. Subsequent reads from it will return its default value.
+  mutating func clearMailClient() {self._mailClient = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -7982,6 +7991,23 @@ nonisolated struct WireAlertSettings: Sendable {
   fileprivate var _mailPassword: String? = nil
   fileprivate var _webhook: String? = nil
   fileprivate var _proxy: String? = nil
+  fileprivate var _mailClient: WireMailClient? = nil
+}
+
+nonisolated struct WireMailClient: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var tokenURL: String = String()
+
+  var id: String = String()
+
+  var scope: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireAlertObject: Sendable {
@@ -8285,37 +8311,55 @@ nonisolated struct WireAlert: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireAlertState: Sendable {
+nonisolated struct WireAlertState: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var settings: WireAlertSettings {
-    get {_settings ?? WireAlertSettings()}
-    set {_settings = newValue}
+    get {_storage._settings ?? WireAlertSettings()}
+    set {_uniqueStorage()._settings = newValue}
   }
   /// Returns true if `settings` has been explicitly set.
-  var hasSettings: Bool {self._settings != nil}
+  var hasSettings: Bool {_storage._settings != nil}
   /// Clears the value of `settings`. Subsequent reads from it will return its default value.
-  mutating func clearSettings() {self._settings = nil}
+  mutating func clearSettings() {_uniqueStorage()._settings = nil}
 
-  var alerts: [WireAlert] = []
+  var alerts: [WireAlert] {
+    get {_storage._alerts}
+    set {_uniqueStorage()._alerts = newValue}
+  }
 
-  var revision: UInt64 = 0
+  var revision: UInt64 {
+    get {_storage._revision}
+    set {_uniqueStorage()._revision = newValue}
+  }
 
-  var failures: [WireAlertDelivery] = []
+  var failures: [WireAlertDelivery] {
+    get {_storage._failures}
+    set {_uniqueStorage()._failures = newValue}
+  }
 
-  var exposedSecrets: [UInt64] = []
+  var exposedSecrets: [UInt64] {
+    get {_storage._exposedSecrets}
+    set {_uniqueStorage()._exposedSecrets = newValue}
+  }
 
-  var changedAt: UInt64 = 0
+  var changedAt: UInt64 {
+    get {_storage._changedAt}
+    set {_uniqueStorage()._changedAt = newValue}
+  }
 
-  var doubtsBrowsers: Bool = false
+  var doubtsBrowsers: Bool {
+    get {_storage._doubtsBrowsers}
+    set {_uniqueStorage()._doubtsBrowsers = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _settings: WireAlertSettings? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireForwardRefused: Sendable {
@@ -27287,7 +27331,7 @@ nonisolated extension WireBackupState: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireAlertSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}changes_mail_to\0\u{3}mail_to\0\u{3}mail_from\0\u{3}mail_server\0\u{3}mail_user\0\u{3}mail_password\0\u{1}webhook\0\u{1}proxy\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}changes_mail_to\0\u{3}mail_to\0\u{3}mail_from\0\u{3}mail_server\0\u{3}mail_user\0\u{3}mail_password\0\u{1}webhook\0\u{1}proxy\0\u{4}~\u{a}mail_client\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -27303,6 +27347,7 @@ nonisolated extension WireAlertSettings: SwiftProtobuf.Message, SwiftProtobuf._M
       case 6: try { try decoder.decodeSingularStringField(value: &self._mailPassword) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self._webhook) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self._proxy) }()
+      case 710: try { try decoder.decodeSingularMessageField(value: &self._mailClient) }()
       default: break
       }
     }
@@ -27337,6 +27382,9 @@ nonisolated extension WireAlertSettings: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._proxy {
       try visitor.visitSingularStringField(value: v, fieldNumber: 8)
     } }()
+    try { if let v = self._mailClient {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 710)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -27349,6 +27397,47 @@ nonisolated extension WireAlertSettings: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._mailPassword != rhs._mailPassword {return false}
     if lhs._webhook != rhs._webhook {return false}
     if lhs._proxy != rhs._proxy {return false}
+    if lhs._mailClient != rhs._mailClient {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMailClient: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".MailClient"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}token_url\0\u{1}id\0\u{1}scope\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.tokenURL) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.scope) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.tokenURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.tokenURL, fieldNumber: 1)
+    }
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 2)
+    }
+    if !self.scope.isEmpty {
+      try visitor.visitSingularStringField(value: self.scope, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMailClient, rhs: WireMailClient) -> Bool {
+    if lhs.tokenURL != rhs.tokenURL {return false}
+    if lhs.id != rhs.id {return false}
+    if lhs.scope != rhs.scope {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -27896,61 +27985,109 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
   static let protoMessageName: String = _protobuf_package + ".AlertState"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0\u{3}exposed_secrets\0\u{3}changed_at\0\u{4}v\u{8}doubts_browsers\0")
 
+  fileprivate class _StorageClass {
+    var _settings: WireAlertSettings? = nil
+    var _alerts: [WireAlert] = []
+    var _revision: UInt64 = 0
+    var _failures: [WireAlertDelivery] = []
+    var _exposedSecrets: [UInt64] = []
+    var _changedAt: UInt64 = 0
+    var _doubtsBrowsers: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _settings = source._settings
+      _alerts = source._alerts
+      _revision = source._revision
+      _failures = source._failures
+      _exposedSecrets = source._exposedSecrets
+      _changedAt = source._changedAt
+      _doubtsBrowsers = source._doubtsBrowsers
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.alerts) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
-      case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.exposedSecrets) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
-      case 572: try { try decoder.decodeSingularBoolField(value: &self.doubtsBrowsers) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._settings) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._alerts) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._revision) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._failures) }()
+        case 5: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._exposedSecrets) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 572: try { try decoder.decodeSingularBoolField(value: &_storage._doubtsBrowsers) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._settings {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.alerts.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.alerts, fieldNumber: 2)
-    }
-    if self.revision != 0 {
-      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 3)
-    }
-    if !self.failures.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.failures, fieldNumber: 4)
-    }
-    if !self.exposedSecrets.isEmpty {
-      try visitor.visitPackedFixed64Field(value: self.exposedSecrets, fieldNumber: 5)
-    }
-    if self.changedAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 6)
-    }
-    if self.doubtsBrowsers != false {
-      try visitor.visitSingularBoolField(value: self.doubtsBrowsers, fieldNumber: 572)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._settings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._alerts.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._alerts, fieldNumber: 2)
+      }
+      if _storage._revision != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._revision, fieldNumber: 3)
+      }
+      if !_storage._failures.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._failures, fieldNumber: 4)
+      }
+      if !_storage._exposedSecrets.isEmpty {
+        try visitor.visitPackedFixed64Field(value: _storage._exposedSecrets, fieldNumber: 5)
+      }
+      if _storage._changedAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 6)
+      }
+      if _storage._doubtsBrowsers != false {
+        try visitor.visitSingularBoolField(value: _storage._doubtsBrowsers, fieldNumber: 572)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireAlertState, rhs: WireAlertState) -> Bool {
-    if lhs._settings != rhs._settings {return false}
-    if lhs.alerts != rhs.alerts {return false}
-    if lhs.revision != rhs.revision {return false}
-    if lhs.failures != rhs.failures {return false}
-    if lhs.exposedSecrets != rhs.exposedSecrets {return false}
-    if lhs.changedAt != rhs.changedAt {return false}
-    if lhs.doubtsBrowsers != rhs.doubtsBrowsers {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._settings != rhs_storage._settings {return false}
+        if _storage._alerts != rhs_storage._alerts {return false}
+        if _storage._revision != rhs_storage._revision {return false}
+        if _storage._failures != rhs_storage._failures {return false}
+        if _storage._exposedSecrets != rhs_storage._exposedSecrets {return false}
+        if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._doubtsBrowsers != rhs_storage._doubtsBrowsers {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,6 +18,8 @@ extension Message {
     package static let alertBackupTargetsLocal = Message(code: "alert-backup-targets-local")
     /// Alert after 60 s: another check of `ovm doctor` fails in an agent.
     package static let alertCheckFails = Message(code: "alert-check-fails")
+    package static let alertClientIncomplete = Message(code: "alert-client-incomplete")
+    package static let alertClientInvalid = Message(code: "alert-client-invalid")
     /// Alert after 60 s: the pool cannot deliver alerts by mail, or by the webhook.
     package static let alertDeliveryFails = Message(code: "alert-delivery-fails")
     /// Alert after 10 s: advice: groups with users lack a quota of memory or of disk space.
@@ -89,6 +91,7 @@ extension Message {
     package static let alertSendFailed = Message(code: "alert-send-failed")
     package static let alertSendmailFailed = Message(code: "alert-sendmail-failed")
     package static let alertSendNoProgram = Message(code: "alert-send-no-program")
+    package static let alertSendNoToken = Message(code: "alert-send-no-token")
     package static let alertSendRecipientRefused = Message(code: "alert-send-recipient-refused")
     package static let alertSendRefused = Message(code: "alert-send-refused")
     package static let alertSendTimedOut = Message(code: "alert-send-timed-out")
@@ -126,6 +129,7 @@ extension Message {
     /// Alert after 5 s: the organisation's certificate ends within 14 days.
     package static let alertWebCertificateEnds = Message(code: "alert-web-certificate-ends")
     package static let alertWebhookInvalid = Message(code: "alert-webhook-invalid")
+    package static let exposedMailClientSecret = Message(code: "exposed-mail-client-secret")
     package static let exposedMailPassword = Message(code: "exposed-mail-password")
     package static let exposedPassword = Message(code: "exposed-password")
     package static let exposedSecondFactor = Message(code: "exposed-second-factor")

@@ -22,7 +22,8 @@ struct PoolSecrets {
             add(source.secret.utf8, .exposedSourceSecret(backups: use.repository == nil, name: use.name))
         }
         if isWanted(.pool) {
-            add(state.alerts.settings.mailPassword.utf8, .exposedMailPassword)
+            let mail: AlertSettings = state.alerts.settings
+            add(mail.mailPassword.utf8, mail.mailClient == nil ? .exposedMailPassword : .exposedMailClientSecret)
             add(state.alerts.settings.webhook.utf8, .exposedWebhook)
             add(state.authority.web?.privateKey ?? [], .exposedWebCertificate)
         }

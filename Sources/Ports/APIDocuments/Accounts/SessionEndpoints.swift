@@ -92,7 +92,7 @@ extension API {
             .post, "/v1/sso/device/result", for: .everyone, "The result of a login that a person confirms in a browser.",
             """
             `session` is absent until the person has confirmed the login. If `slowDown` is true, wait five seconds longer before each \
-            further request.
+            further request. After the status 502 you may ask again. The status 403 ends the login.
             """,
             kind: .other, bodyBytes: APILimits.loginBodyBytes, problems: [.forbidden, .notFound, .providerUnavailable])
     }

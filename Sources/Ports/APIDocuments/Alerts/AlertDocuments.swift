@@ -208,6 +208,9 @@ package struct AlertSettingsDocument: APIObject {
     package var mailFrom: String?
     package var mailServer: String?
     package var mailUser: String?
+    package var mailTokenURL: String?
+    package var mailClientID: String?
+    package var mailScope: String?
     package var hasWebhook: Bool
     package var proxy: String?
 
@@ -218,8 +221,11 @@ package struct AlertSettingsDocument: APIObject {
             Field("mailFrom", "The sender. If it is absent, the pool uses `mailUser` if that is an address, or else the first recipient."),
             Field("mailServer", "The URL of the mail server. If it is absent, the pool uses the sendmail of the sending server."),
             Field("mailUser", "The user for the mail server. Absent if the pool does not log in."),
+            Field("mailTokenURL", "The URL that issues OAuth tokens for the mail server. Absent if the pool does not use OAuth."),
+            Field("mailClientID", "The pool's client ID at `mailTokenURL`."),
+            Field("mailScope", "The scope of the tokens."),
             Field("hasWebhook", "Whether the pool sends alerts to a webhook."),
-            Field("proxy", "The HTTP proxy for the webhook. Absent if there is none."),
+            Field("proxy", "The HTTP proxy for the webhook and for `mailTokenURL`. Absent if there is none."),
         ])
 
     package init(
@@ -241,6 +247,10 @@ package struct ChangeAlertSettingsRequest: APIObject {
     package var mailServer: String?
     package var mailUser: String?
     package var mailPassword: String?
+    package var mailTokenURL: String?
+    package var mailClientID: String?
+    package var mailScope: String?
+    package var mailClientSecret: String?
     package var webhook: String?
     package var proxy: String?
 
@@ -251,9 +261,13 @@ package struct ChangeAlertSettingsRequest: APIObject {
             Field("mailFrom", "The sender's address."),
             Field("mailServer", "`smtp://HOST[:PORT]` or `smtps://HOST[:PORT]`."),
             Field("mailUser", "The user for the mail server. A login needs TLS and a valid certificate."),
-            Field("mailPassword", "The password of `mailUser`."),
+            Field("mailPassword", "The password of `mailUser`. It replaces a login with OAuth."),
+            Field("mailTokenURL", "For a login with OAuth: the `https://` URL that issues tokens for client credentials."),
+            Field("mailClientID", "The pool's client ID at `mailTokenURL`."),
+            Field("mailScope", "The scope of the tokens. The default is that of Microsoft 365, `\(MailClient.standardScope)`."),
+            Field("mailClientSecret", "The secret of `mailClientID`. It replaces a login with a password."),
             Field("webhook", "The `https://` or `http://` URL that gets a POST with JSON."),
-            Field("proxy", "`http://HOST[:PORT]`, for the webhook."),
+            Field("proxy", "`http://HOST[:PORT]`, for the webhook and for `mailTokenURL`."),
         ])
 
     package init(

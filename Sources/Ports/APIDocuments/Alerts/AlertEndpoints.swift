@@ -44,7 +44,8 @@ package enum AlertAPI {
             .patch, "/v1/alerts/settings", for: .administrator, "Changes where the pool sends its alerts: all given values, or none.",
             """
             For administrators. An absent value stays as it is, and an empty one is removed. Another `mailServer` or `mailUser` needs \
-            `mailPassword` again. A channel whose settings change gets all open alerts.
+            `mailPassword` again. With OAuth, each change of the login needs `mailClientSecret` again. A channel whose settings change \
+            gets all open alerts.
             """)
     }
 

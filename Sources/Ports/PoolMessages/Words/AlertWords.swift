@@ -37,6 +37,14 @@ enum AlertWords {
         """,
         .alertCheckFails:
             "A check fails on {servers}: {cause?{cause}|{check}.} => {fix?{fix}|[Run `ovm doctor` there|Check these servers].}",
+        .alertClientIncomplete: """
+        A login with OAuth needs a mail server, a user, a token URL, a client ID and a client secret. A change of the login needs the \
+        secret again. => Give all of them[: `ovm alert set --mail-server URL --mail-user MAILBOX --mail-token-url URL --mail-client-id ID`].
+        """,
+        .alertClientInvalid: """
+        The token URL, the client ID or the scope is not valid. => Begin the URL with https://, and put no user into it. Copy the client \
+        ID without spaces and brackets. Use at most {limit} bytes for each value, without control characters.
+        """,
         .alertDeliveryFails: "The pool cannot deliver all alerts by {channel}. {cause}",
         .alertGuestsCrashed: """
         {count>1?{count} protected guests have|A protected guest has} crashed or hung: {vms}. => Read the last \
@@ -183,7 +191,9 @@ enum AlertWords {
         {fault=name?Check the name of the host, and the DNS of the server.}{fault=connection?Check the address, the port and the \
         firewall.}{fault=certificate?Use the name that the certificate has. If your organisation has its own authority, add it to each \
         server with update-ca-certificates.}{fault=tls?Check that the other side offers TLS on this port. A login to a mail server needs \
-        TLS.}{fault=login?Check the user and the password.}{fault=other?Check the settings[: `ovm alert settings`].}
+        TLS.}{fault=login?Check the user and the password. Microsoft 365 usually needs OAuth instead of a password.}{fault=token?Check \
+        that the client may send as this user, and that the mailbox allows SMTP AUTH.}{fault=method?The mail server offers no method for \
+        this kind of login. Check the port, and the methods that the mail server allows.}{fault=other?Check the settings[: `ovm alert settings`].}
         """,
         .alertSendmailFailed: """
         The sendmail of server {server} has failed with status {status}. {detail?Its answer: {detail}. }=> Check the mail system of this \
@@ -192,6 +202,11 @@ enum AlertWords {
         .alertSendNoProgram: """
         Server {server} cannot run {program}. => {mail?Install a mail system on each server, or name a mail server[: `ovm alert set \
         --mail-server URL`].|Install the package curl.}
+        """,
+        .alertSendNoToken: """
+        Server {server} got no OAuth token for the mail server. {detail?The cause: {detail}. }=> {refused?Check the token URL, the client \
+        ID and the scope. If the client secret is wrong or has expired, set a new one[: `ovm alert set --mail-client-secret`].|Check the \
+        token URL, and that each server reaches it and trusts its certificate. Set a proxy if the servers need one.}
         """,
         .alertSendRecipientRefused: """
         The mail server has accepted the mail of server {server} only for some recipients. Its answer: {detail}. => Correct the \
@@ -265,6 +280,10 @@ enum AlertWords {
         """,
         .alertWebhookInvalid: """
         The URL of the webhook is not valid. => Begin it with https:// or http://. Use at most {limit} ASCII characters, and no spaces.
+        """,
+        .exposedMailClientSecret: """
+        The client secret for the mail server. => Replace it at the issuer of the tokens, then in the pool[: `ovm alert set \
+        --mail-client-secret`].
         """,
         .exposedMailPassword: "The password for the mail server. => Change it there, then in the pool[: `ovm alert set --mail-password`].",
         .exposedPassword: "The hash of the password of account {account}. => Set a new password[: `ovm account password {account}`].",
