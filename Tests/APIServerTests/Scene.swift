@@ -31,13 +31,13 @@ struct Scene {
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none, consoles: (any ConsoleGateway)? = nil, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
         rehearsals: any RehearsalPlayer = StandInPlayer(), backups: (any BackupPort)? = nil, forwarding: (any MemberForwarding)? = nil,
-        esxi: (any ESXiPort)? = nil, format: Int = 1
+        esxi: (any ESXiPort)? = nil, format: Int = 1, settleTimeout: Duration = .zero
     ) async throws {
         archive = FakeArchive(pool: gateway)
         authority = try CertificateAuthority.create(pool: Self.pool)
         service = PoolAPI(
-            gateway: gateway, archive: archive, issuer: CurrentAuthority(authority), clock: gateway.clock, monitoring: monitoring,
-            review: review,
+            gateway: gateway, archive: archive, issuer: CurrentAuthority(authority), clock: gateway.clock, settleTimeout: settleTimeout,
+            monitoring: monitoring, review: review,
             consoles: consoles, audit: audit, volumes: volumes, signOn: signOn, backups: backups, pages: pages, rehearsals: rehearsals,
             forwarding: forwarding, esxi: esxi)
         operatorKey = try PrivateKey.generate()

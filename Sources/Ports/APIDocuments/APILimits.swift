@@ -164,6 +164,8 @@ package enum APILimits {
     package static let compressedBytes = 4_096
     /// The longest time that `GET /v1/tasks/{id}?wait=true` waits for the end of the task. After it, the client gets the newest progress.
     package static let taskWait = Duration.seconds(1)
+    /// The longest time that an answer waits until the servers have carried out a change that has no task, such as a new network.
+    package static let settleTimeout: Duration = .seconds(60)
     /// The time in which the changes for one message of `GET /v1/watch` are collected.
     package static let watchBatch = Duration.milliseconds(75)
     /// The pause between two looks at facts that are in no log entry, such as the loss of the master.

@@ -21,6 +21,9 @@ package final class PoolAPI: Sendable {
     let mirrors = LiveMirrors()
     let machineRows = MachineRows()
     let readyTimeout: Duration
+    let settleTimeout: Duration
+    /// The time limit for reports that usually come at once, and that a request can do without.
+    var reportTimeout: Duration { settleTimeout / 12 }
     let rateLimiter: ClientRateLimiter
     let monitoring: APIMonitoring
     let review: HypervisorReview
@@ -129,6 +132,7 @@ package final class PoolAPI: Sendable {
     ///   - clock: measures time limits. The clocks of joining servers are compared with it.
     ///   - requestsPerSecond: the request rate that each account or server may have in the long run.
     ///   - readyTimeout: the time limit for checking whether this server is up to date.
+    ///   - settleTimeout: the time limit for the servers to carry out a change that has no task.
     ///   - monitoring: counts requests, and has the other metrics for `/metrics`.
     ///   - review: finds the settings of a vm.cfg that a hypervisor ignores.
     ///   - consoles: opens the consoles of machines; nil if this agent shows none.
@@ -147,6 +151,7 @@ package final class PoolAPI: Sendable {
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
+        settleTimeout: Duration = APILimits.settleTimeout,
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none,
         consoles: (any ConsoleGateway)? = nil, generation: PoolGeneration = .first, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), alerts: (any AlertPort)? = nil,
@@ -159,6 +164,7 @@ package final class PoolAPI: Sendable {
         self.issuer = issuer
         self.clock = clock
         self.readyTimeout = readyTimeout
+        self.settleTimeout = settleTimeout
         rateLimiter = ClientRateLimiter(requestsPerSecond: requestsPerSecond)
         self.monitoring = monitoring
         self.review = review

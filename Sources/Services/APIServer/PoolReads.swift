@@ -86,6 +86,30 @@ final class PoolReads: Sendable {
         }
     }
 
+    /// Returns when a condition no longer holds in this server's state, or after `time`. An error ends the wait too, because the
+    /// following read reports it.
+    func wait(
+        _ request: APIRequest, atMost time: Duration, while condition: @escaping @Sendable (PoolView) throws(APIRefusal) -> Bool
+    ) async {
+        let indexes: AsyncStream<LogIndex> = pool.appliedIndexes()
+        @Sendable func holds() async -> Bool {
+            do {
+                return try await self.lookAgain(request) { state, _ throws(APIRefusal) in try condition(state) }
+            } catch {
+                return false
+            }
+        }
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                var applied = indexes.makeAsyncIterator()
+                while await holds(), await applied.next() != nil {}
+            }
+            group.addTask { do { try await Task.sleep(for: time) } catch {} }
+            await group.next()
+            group.cancelAll()
+        }
+    }
+
     private static let rightsChanged = APIRefusal(
         .unauthenticated, cause: "Your account's permissions have changed since this connection was opened.", remedy: "Connect again.")
 

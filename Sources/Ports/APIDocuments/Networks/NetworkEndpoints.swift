@@ -14,8 +14,9 @@ package enum NetworkAPI {
         Endpoint(
             .post, "/v1/networks", for: .administrator, "Creates a network on all servers.",
             """
-            Only administrators may do that. Each server makes its devices within seconds, and then reports `ready` or the obstacle. No \
-            server changes a device that it has not made.
+            Only administrators may do that. The answer comes when each server that is up has reported `ready` or its obstacle, so a \
+            machine can use the network at once. A server that needs more than a minute stays `pending`. No server changes a device that \
+            it has not made.
             """,
             status: 201, problems: [.notFound, .conflict])
     }

@@ -61,8 +61,9 @@ extension API {
         Endpoint(
             .post, "/v1/repositories/{name}/accept", for: .manager, "Continues a repository with a replica or an older copy.",
             """
-            For managers. The server then writes a new mark into its copy, and leaves `oldCopies` of the repository. Refused while a \
-            machine runs on newer storage, or is suspended. If the server has no old copy, the stopped `strayMachines` continue with the present storage.
+            For managers. The answer comes when the server has written a new mark into its copy, and has left `oldCopies` of the \
+            repository. It is 409 if the server has not done that after a minute. Refused while a machine runs on newer storage, or is \
+            suspended. If the server has no old copy, the stopped `strayMachines` continue with the present storage.
             """,
             problems: [.notFound, .conflict])
     }

@@ -72,6 +72,13 @@ package struct ClientLimits: Hashable, Sendable {
 
     package init() {}
 
+    /// For a request whose answer waits until the servers have carried out the change.
+    package static var awaitingServers: ClientLimits {
+        var limits: ClientLimits = ClientLimits()
+        limits.attempt += APILimits.settleTimeout
+        return limits
+    }
+
     /// The limits for the newest of several connections that are opened at once. A slow server makes one handshake after the other.
     func sharingServer(amongHandshakes count: Int) -> ClientLimits {
         var limits = self

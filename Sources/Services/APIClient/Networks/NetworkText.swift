@@ -144,16 +144,3 @@ extension AccountKeysDocument: NamedDocument {
 extension CloudInitDocument: NamedDocument {
     package var names: [String] { [hostName] }
 }
-
-extension PoolClient {
-    /// Waits until each server that answers has tried to make a new network, or until the time has passed.
-    package func settled(_ network: NetworkDocument, within time: Duration = .seconds(60)) async throws -> NetworkDocument {
-        let end = ContinuousClock.now + time
-        var present = network
-        while present.servers.contains(where: { $0.status == "pending" }), ContinuousClock.now < end {
-            try await Task.sleep(for: .milliseconds(200))
-            present = try await call(NetworkAPI.showNetwork, network.name)
-        }
-        return present
-    }
-}

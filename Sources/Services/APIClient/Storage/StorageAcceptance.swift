@@ -1,31 +1,5 @@
 package import APIDocuments
 
-extension PoolClient {
-    /// Lets a repository continue with the storage that a server sees, and waits until that server has marked it.
-    package func acceptStorage(of name: String, on server: String?) async throws(ClientError) -> AcceptedStorageDocument {
-        let accepted: AcceptedStorageDocument = try await call(API.acceptStorage, name, body: AcceptStorageRequest(server: server))
-        guard let holder = accepted.copy?.server else { return accepted }
-        let end: ContinuousClock.Instant = .now + .seconds(30)
-        while let copy = try await repository(name).oldCopies?.first(where: { $0.server == holder }) {
-            guard copy.isAccepted, ContinuousClock.now < end else {
-                throw .taskFailed(
-                    cause: """
-                        Server \(holder) has not written its mark into the copy of repository "\(name)". Check that the copy is writable, \
-                        that a `.ovm-marks` there is a regular file, \
-                        and that no machine runs on other storage of the repository. Then repeat the command.
-                        """)
-            }
-            do { try await Task.sleep(for: .milliseconds(200)) } catch { break }
-        }
-        // The other servers with this copy find the mark within seconds. Starts before that would all go to one server.
-        for _ in 0..<25 {
-            guard try await repository(name).oldCopies?.contains(where: { $0.writtenAt == accepted.copy?.writtenAt }) == true else { break }
-            do { try await Task.sleep(for: .milliseconds(200)) } catch { break }
-        }
-        return accepted
-    }
-}
-
 extension RepositoryText {
     /// The message after an acceptance.
     package static func sentence(of accepted: AcceptedStorageDocument) -> String {

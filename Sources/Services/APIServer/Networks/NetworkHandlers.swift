@@ -59,7 +59,25 @@ struct NetworkHandlers: Handlers {
             wanted.bridge = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state.commonBridge }.document
         }
         let location = APIReply.Header.location(NetworkAPI.showNetwork.path(wanted.name))
-        return try await writes.write(try Self.command(wanted), for: request, status: 201, headers: [location], Self.view(of: wanted.name))
+        let command: PoolCommand = try Self.command(wanted)
+        let name: String = wanted.name
+        // The reports about a deleted network with this name would count for the new one.
+        await reads.wait(request, atMost: api.reportTimeout) { (state: PoolView) -> Bool in
+            Self.hasReports(aboutDeleted: name, state)
+        }
+        let written: Written = try await writes.write(command, for: request)
+        await reads.wait(request, atMost: api.settleTimeout) { (state: PoolView) throws(APIRefusal) -> Bool in
+            NetworkDocument.serverDocuments(of: try state.network(atPath: name), state).contains { $0.status == "pending" }
+        }
+        return try await writes.answer(after: written, for: request, status: 201, headers: [location], Self.view(of: name))
+    }
+
+    private static func hasReports(aboutDeleted name: String, _ state: PoolView) -> Bool {
+        guard !state.networksAndBridges.contains(where: { $0.name.text == name }) else { return false }
+        let reports: [ServerFacts] = state.activeServers.filter { $0.isSessionOpen && $0.isReachable }.compactMap(\.facts)
+        return reports.contains { (facts: ServerFacts) -> Bool in
+            facts.bridges.contains { $0.name == name } || facts.networkFaults.contains { $0.network.text == name }
+        }
     }
 
     static func command(_ wanted: CreateNetworkRequest) throws(APIRefusal) -> PoolCommand {
@@ -96,8 +114,8 @@ struct NetworkHandlers: Handlers {
 extension NetworkDocument {
     private static let listedInterfaces = 1_000
 
-    init(_ network: Network, machines: Int, _ state: PoolView) {
-        let servers = state.activeServers.filter { !$0.isWitness }.map { server in
+    fileprivate static func serverDocuments(of network: Network, _ state: PoolView) -> [NetworkServerDocument] {
+        state.activeServers.filter { !$0.isWitness }.map { server in
             let fault = server.facts?.networkFaults.first { $0.network == network.name }
             let isReady = server.facts?.bridges.contains { $0.name == network.name.text } == true
             let known = isReady ? "ready" : fault != nil ? "failed" : network.id.number == 0 ? "missing" : "pending"
@@ -106,6 +124,10 @@ extension NetworkDocument {
             if state.isComplete { document.cause = fault?.cause }
             return document
         }
+    }
+
+    init(_ network: Network, machines: Int, _ state: PoolView) {
+        let servers: [NetworkServerDocument] = Self.serverDocuments(of: network, state)
         let ranges = network.ranges.map { range in
             var document = AddressRangeDocument(
                 range: range.description, size: min(range.count, 1 << 53), used: state.usedAddresses(of: range, in: network))

@@ -31,36 +31,17 @@ struct TaskHandlers: Handlers {
 
     func showTask(_ request: APIRequest) async throws(APIRefusal) -> Reply<TaskDocument> {
         let consistency = try RequestValues.consistency(of: request)
-        if try RequestValues.isSet("wait", request) { await awaitEnd(ofTaskIn: request) }
+        if try RequestValues.isSet("wait", request) {
+            await reads.wait(request, atMost: APILimits.taskWait) { (state: PoolView) throws(APIRefusal) -> Bool in
+                try state.task(atPath: request.parameter("id")).endedAt == nil
+            }
+        }
         let read = try await reads.look(request, consistency) { state, _ throws(APIRefusal) in
             [TaskDocument(try state.task(atPath: request.parameter("id")), state)]
         }
         var tasks = read.document
         await addProgress(to: &tasks)
         return Reply(tasks[0], read, consistency)
-    }
-
-    /// Returns when this server's state shows the end of the task, or after `APILimits.taskWait`. An error ends the wait too, because the
-    /// following read reports it.
-    private func awaitEnd(ofTaskIn request: APIRequest) async {
-        let id = request.parameter("id")
-        let indexes = api.pool.appliedIndexes()
-        @Sendable func isOpen() async -> Bool {
-            do {
-                return try await reads.lookAgain(request) { state, _ throws(APIRefusal) in try state.task(atPath: id).endedAt == nil }
-            } catch {
-                return false
-            }
-        }
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask {
-                var applied = indexes.makeAsyncIterator()
-                while await isOpen(), await applied.next() != nil {}
-            }
-            group.addTask { do { try await Task.sleep(for: APILimits.taskWait) } catch {} }
-            await group.next()
-            group.cancelAll()
-        }
     }
 
     /// Adds the progress of running tasks, as the master knows it. If all tasks have ended, the master is not asked.

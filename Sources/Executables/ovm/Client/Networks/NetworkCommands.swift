@@ -96,7 +96,7 @@ struct NetworkCommands: AsyncParsableCommand {
         }
 
         func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
+            try await ClientSession.run(options, reason: reason.reason, limits: .awaitingServers) { client, console in
                 var request = CreateNetworkRequest(name: name, kind: isPrivate ? "private" : vlan == nil ? "bridge" : "vlan")
                 var firewall = ChangeFirewallRequest()
                 firewall.add = allow.names
@@ -104,7 +104,7 @@ struct NetworkCommands: AsyncParsableCommand {
                 request.vlan = vlan
                 request.settings = settings.request
                 request.settings?.firewall = firewall
-                let network = try await client.settled(try await client.call(NetworkAPI.createNetwork, body: request))
+                let network = try await client.call(NetworkAPI.createNetwork, body: request)
                 try console.confirm(network, NetworkText.sentence(of: network, "created"))
                 Console.warn(network.warnings?.map(\.whole))
                 guard !network.servers.contains(where: { $0.status == "ready" }) else { return }

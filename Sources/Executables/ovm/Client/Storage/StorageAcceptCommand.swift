@@ -26,8 +26,9 @@ struct StorageAcceptCommand: AsyncParsableCommand {
     var server: String?
 
     func run() async throws {
-        try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let accepted: AcceptedStorageDocument = try await client.acceptStorage(of: name, on: server)
+        try await ClientSession.run(options, reason: reason.reason, limits: .awaitingServers) { client, console in
+            let accepted: AcceptedStorageDocument = try await client.call(
+                API.acceptStorage, name, body: AcceptStorageRequest(server: server))
             try console.confirm(accepted, RepositoryText.sentence(of: accepted))
         }
     }
