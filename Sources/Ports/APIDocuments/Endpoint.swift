@@ -22,13 +22,13 @@ package struct Endpoint<Request, Response>: Sendable {
         _ method: APIOperation.Method, _ pattern: String, for access: APIOperation.Access, _ summary: String, _ details: String,
         kind: APIOperation.Kind? = nil, isBodyOptional: Bool = false, bodyBytes: Int = APILimits.bodyBytes,
         query: [APIParameter] = [], headers: [APIParameter] = [], status: Int = 200, mayBeginTask: Bool = false, media: String? = nil,
-        problems: [ProblemKind] = [], identifier: String = #function
+        problems: [ProblemKind] = [], hasDryRun: Bool = false, identifier: String = #function
     ) {
         operation = APIOperation(
             identifier: identifier, method: method.rawValue, pattern: pattern, summary: summary, details: details,
             kind: kind ?? (method == .get ? .read : .write), access: access, request: Request.self, isBodyOptional: isBodyOptional,
             bodyBytes: bodyBytes, ownQuery: query, headers: headers, response: Response.self, status: status, mayBeginTask: mayBeginTask,
-            media: media, problems: problems)
+            media: media, problems: problems, hasDryRun: hasDryRun)
     }
 
     /// Returns the percent-encoded path and query of a request. See ``APIOperation/target(_:query:)``.
@@ -100,6 +100,8 @@ package struct APIOperation: Sendable {
     package let media: String?
     /// The problems that do not follow from the kind, the access and the body.
     package let problems: [ProblemKind]
+    /// Whether the parameter `dryRun` only checks the request. The handler must write one command, and do nothing else before it.
+    package let hasDryRun: Bool
 
     /// The only media type that the body may have. Web pages of other origins must not be able to send it.
     package var bodyMediaType: String { request == FileBytes.self ? ResumableUpload.mediaType : "application/json" }
@@ -117,6 +119,7 @@ package struct APIOperation: Sendable {
             ]
             let moment = APIParameter("at", .positive, "the log index of an earlier state; default: the current state")
             return [consistency] + page + ownQuery + (hasHistory ? [moment] : [])
+        case .write where hasDryRun: return ownQuery + [APIParameter("dryRun", .flag, "true only checks the request, and answers 204")]
         case .write, .other: return ownQuery
         }
     }

@@ -214,7 +214,8 @@ package final class PoolAPI: Sendable {
             if let caller { audit.recordUnlessWritten(routed, by: caller.principal) }
         } catch {
             if let caller { audit.recordRefusal(error, of: caller.principal, routed.request) }
-            reply = APIReply(routed.request.commits.corrected(error))
+            let commits: CommitRecord = routed.request.commits
+            reply = commits.hasPassedDryRun ? APIReply(status: 204, headers: [], content: .bytes([])) : APIReply(commits.corrected(error))
             if error.problem.meta != nil, routed.request.query["consistency"] == "stale" {
                 reply.headers += APIReply.headers(ofAge: error.stateAge, .stale)
             }

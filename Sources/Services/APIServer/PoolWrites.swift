@@ -68,6 +68,10 @@ final class PoolWrites: Sendable {
             try await admit(entry, by: caller, seenBy: visibility)
             if let warning = try await admission.check(entry, by: caller, seenBy: visibility) { warnings.append(warning) }
         }
+        if request.isDryRun {
+            if let refusal = try await rehearse(entry, seenBy: visibility) { throw refusal }
+            throw request.commits.passDryRun()
+        }
         let review = WriteWarnings.concern(command) ? await peek(seenBy: visibility, { WriteWarnings(command, before: $0) }) : nil
         let written = await pool.write(command, principal: principal, reason: entry.reason, idempotency: key, expected: entry.expected)
         switch written.answer {
@@ -152,9 +156,13 @@ final class PoolWrites: Sendable {
         if caller.hasShares, let wait = limiter.admit(command, size: 0, by: caller, at: clock.now().monotonic) {
             throw .tooMany("You are making more than \(APILimits.changesPerSecond) changes per second.", wait: wait)
         }
+        return try await rehearse(entry, seenBy: request.reader?.visibility ?? .nothing)
+    }
+
+    /// Tries an entry on a copy of the newest state, and returns its refusal.
+    private func rehearse(_ entry: PoolEntry, seenBy visibility: Visibility) async throws(APIRefusal) -> APIRefusal? {
         switch await pool.rehearse(entry) {
-        case .value(let refusal?, let context):
-            return await refused(refusal, by: context, command, seenBy: request.reader?.visibility ?? .nothing)
+        case .value(let refusal?, let context): return await refused(refusal, by: context, entry.command, seenBy: visibility)
         case .value(nil, _): return nil
         case .refused(let cause, let context): throw .notTaken(cause, context)
         }
@@ -169,11 +177,7 @@ final class PoolWrites: Sendable {
         }
         let size = pool.size(of: entry)
         if limiter.needsRehearsal(size: size, by: caller, at: clock.now().monotonic) {
-            switch await pool.rehearse(entry) {
-            case .value(let refusal?, let context): throw await refused(refusal, by: context, entry.command, seenBy: visibility)
-            case .value(nil, _): break
-            case .refused(let cause, let context): throw .notTaken(cause, context)
-            }
+            if let refusal = try await rehearse(entry, seenBy: visibility) { throw refusal }
         }
         guard let wait = limiter.admit(entry.command, size: size, by: caller, at: clock.now().monotonic) else { return }
         throw .tooMany("You are making more than \(APILimits.changesPerSecond) changes per second.", wait: wait)

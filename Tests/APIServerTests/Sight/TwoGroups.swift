@@ -155,6 +155,7 @@ struct TwoGroups {
             case "consistency": ["?consistency=stale"]
             case "at": ["?at=\(index.previous)"]
             case "from" where operation.identifier == "showPoolDiff": ["?from=1"]
+            case "dryRun" where operation.hasDryRun: ["?dryRun=true"]
             case "last": ["?last=1000"]
             case "object": ["?object=vm/"]
             case "server": ["?server=alpha", "?server=beta"]

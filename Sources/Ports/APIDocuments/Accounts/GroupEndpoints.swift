@@ -13,7 +13,7 @@ extension API {
             For administrators. The members of a group share its virtual machines. The limits apply to running virtual machines, and are \
             checked when one starts or grows.
             """,
-            status: 201, problems: [.conflict])
+            status: 201, problems: [.conflict], hasDryRun: true)
     }
 
     package static var showGroup: Endpoint<NoBody, GroupDocument> {
@@ -27,7 +27,7 @@ extension API {
         Endpoint(
             .patch, "/v1/groups/{name}", for: .administrator, "Changes the name or the limits of a group.",
             "For administrators. Running virtual machines continue to run, even above the new limits.",
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var deleteGroup: Endpoint<NoBody, DoneDocument> {
@@ -41,6 +41,6 @@ extension API {
         Endpoint(
             .post, "/v1/vms/{name}/assign", for: .user, "Gives a virtual machine another owner or another group.",
             "Users can give their virtual machines to another one of their groups. Only managers can change the owner.",
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 }

@@ -127,7 +127,7 @@ package enum BackupAPI {
         Endpoint(
             .post, "/v1/backup-plans", for: .administrator, "Adds a backup plan.",
             "For administrators. The plan first runs at its next time. Each run also saves the description of the pool.", status: 201,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var showBackupPlan: Endpoint<NoBody, BackupPlanDocument> {
@@ -139,7 +139,7 @@ package enum BackupAPI {
     package static var changeBackupPlan: Endpoint<ChangeBackupPlanRequest, BackupPlanDocument> {
         Endpoint(
             .patch, "/v1/backup-plans/{name}", for: .administrator, "Changes a backup plan.",
-            "For administrators. A shorter retention deletes backups after the next run.", problems: [.notFound])
+            "For administrators. A shorter retention deletes backups after the next run.", problems: [.notFound], hasDryRun: true)
     }
 
     package static var runBackupPlan: Endpoint<NoBody, BackupPlanDocument> {

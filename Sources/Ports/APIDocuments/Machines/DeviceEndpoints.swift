@@ -11,7 +11,7 @@ extension API {
             A disk that the server cannot access is refused. The pool writes the vm.cfg again, in its own format. Users may attach only \
             raw disks in the pool's `allowedDiskPaths`.
             """,
-            query: [atNextStart], mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration])
+            query: [atNextStart], mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration], hasDryRun: true)
     }
 
     package static var detachDisk: Endpoint<NoBody, MachineDocument> {
@@ -49,7 +49,7 @@ extension API {
             Works like attaching a disk. The server must have the bridge, with enough free bandwidth for `rate`. Without a MAC address, \
             the machine gets a permanent one. `bridge` must name a network that the machine's group may use.
             """,
-            query: [atNextStart], mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration])
+            query: [atNextStart], mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration], hasDryRun: true)
     }
 
     package static var detachInterface: Endpoint<NoBody, MachineDocument> {

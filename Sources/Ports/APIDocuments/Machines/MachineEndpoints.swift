@@ -28,7 +28,7 @@ extension API {
             machine can then have copies of a template's disks, new empty disks, and an ISO file to install from. `task` creates these \
             disks. With `start`, the machine starts as soon as they are ready.
             """,
-            status: 201, problems: [.notFound, .conflict, .badConfiguration])
+            status: 201, problems: [.notFound, .conflict, .badConfiguration], hasDryRun: true)
     }
 
     package static var showMachine: Endpoint<NoBody, MachineDocument> {
@@ -51,7 +51,7 @@ extension API {
             servers apply from the next start; an empty list means all servers. With `autostart` off, the pool does not restart the \
             machine after its server was off.
             """,
-            mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration])
+            mayBeginTask: true, problems: [.notFound, .conflict, .noPlacement, .badConfiguration], hasDryRun: true)
     }
 
     package static var deleteMachine: Endpoint<NoBody, DoneDocument> {

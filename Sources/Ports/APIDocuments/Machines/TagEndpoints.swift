@@ -21,7 +21,7 @@ extension API {
             The body is the value, a JSON string of at most \(APILimits.tagValueBytes) bytes. The members of rules that select by this tag \
             change immediately.
             """,
-            problems: [.notFound])
+            problems: [.notFound], hasDryRun: true)
     }
 
     package static var deleteTag: Endpoint<NoBody, DoneDocument> {

@@ -18,7 +18,7 @@ package enum NetworkAPI {
             machine can use the network at once. A server that needs more than a minute stays `pending`. No server changes a device that \
             it has not made.
             """,
-            status: 201, problems: [.notFound, .conflict])
+            status: 201, problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var showNetwork: Endpoint<NoBody, NetworkDocument> {
@@ -35,7 +35,7 @@ package enum NetworkAPI {
             Only administrators may do that. A server's own bridge becomes a defined network by its first change. Running guests get the \
             new firewall within seconds. Guests with cloud-init get a new gateway and new name servers at their next boot.
             """,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var deleteNetwork: Endpoint<NoBody, DoneDocument> {
@@ -72,7 +72,7 @@ package enum NetworkAPI {
             The filter of a running guest follows within seconds, so the guest loses a former address at once. cloud-init sets a new \
             address at the next boot.
             """,
-            problems: [.notFound, .conflict, .noPlacement])
+            problems: [.notFound, .conflict, .noPlacement], hasDryRun: true)
     }
 
     package static var changeFirewall: Endpoint<ChangeFirewallRequest, MachineDocument> {
@@ -81,14 +81,14 @@ package enum NetworkAPI {
             """
             The rules apply to all its interfaces, together with the rules of their networks. A running guest gets them within seconds.
             """,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var changeCloudInit: Endpoint<CloudInitRequest, MachineDocument> {
         Endpoint(
             .patch, "/v1/vms/{name}/cloud-init", for: .user, "Changes the cloud-init settings of a virtual machine.",
             "The guest reads them after the next start or reboot. A machine without such settings must be powered off.",
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var removeCloudInit: Endpoint<NoBody, MachineDocument> {

@@ -17,7 +17,7 @@ extension API {
             would break it. A soft rule only influences the choice of the server. A hard rule that contradicts another hard rule is \
             refused.
             """,
-            status: 201, problems: [.notFound, .conflict])
+            status: 201, problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var showRule: Endpoint<NoBody, RuleDocument> {
@@ -34,7 +34,7 @@ extension API {
             Adds and removes single members, so that two clients do not undo each other's changes. A hard rule that would contradict \
             another hard rule is refused. A change that only loosens a rule is always accepted.
             """,
-            problems: [.notFound, .conflict])
+            problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var deleteRule: Endpoint<NoBody, DoneDocument> {

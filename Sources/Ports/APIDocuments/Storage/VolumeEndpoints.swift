@@ -20,7 +20,7 @@ extension API {
             the address in `Location`. `uploadTo` of the volume has the same address. Only managers may let a server download from a \
             `url`. An upload of a manager is approved at once, unless it has a group.
             """,
-            status: 201, problems: [.notFound, .conflict, .notReady, .storageUnavailable, .elsewhere])
+            status: 201, problems: [.notFound, .conflict, .notReady, .storageUnavailable, .elsewhere], hasDryRun: true)
     }
 
     package static var showVolume: Endpoint<NoBody, VolumeDocument> {
@@ -39,7 +39,7 @@ extension API {
             change in this order: `approved`, `group`, `name`, `sizeMiB`. A change stays even if a later one is refused. A renamed volume \
             keeps its path. A file that a manager gives to a group loses its approval, unless the request has `approved`.
             """,
-            mayBeginTask: true, problems: [.notFound, .conflict])
+            mayBeginTask: true, problems: [.notFound, .conflict], hasDryRun: true)
     }
 
     package static var deleteVolume: Endpoint<NoBody, DoneDocument> {

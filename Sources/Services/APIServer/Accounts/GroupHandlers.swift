@@ -47,6 +47,7 @@ struct GroupHandlers: Handlers {
         let newName = try wanted.name.map { (text) throws(APIRefusal) in try Self.newGroupName(text) }
         var newest: Reading<GroupDocument>?
         if wanted.memoryLimitMiB != nil || wanted.virtualCPULimit != nil || wanted.diskLimitMiB != nil {
+            try request.checkDryRun(ofCommands: newName == nil ? 1 : 2)
             let written = try await writes.change(for: request) { () async throws(APIRefusal) in
                 let read = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.group(atPath: name) }
                 let group = read.document

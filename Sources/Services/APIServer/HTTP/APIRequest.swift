@@ -63,6 +63,8 @@ package struct APIRequest: Sendable {
     var content: [UInt8] = []
     /// The backup that the request restores or deletes, for the audit log.
     var backup: StoredBackup?
+    /// Whether the write of the request is only checked.
+    var isDryRun: Bool = false
     let commits = CommitRecord()
     private var collectBody: BodyCollector
     private let passBody: BodyPassing?
@@ -144,6 +146,12 @@ package struct APIRequest: Sendable {
         if number > 0 { request.headers.remove("if-match") }
         guard let key = headers[Self.idempotencyKey].flatMap({ UniqueIdentifier($0) }) else { return request }
         return request.with(idempotencyKey: UniqueIdentifier(high: key.high, low: key.low ^ UInt64(number)))
+    }
+
+    /// Refuses the dry run of several commands, because it would end with the first one.
+    func checkDryRun(ofCommands count: Int) throws(APIRefusal) {
+        guard isDryRun, count > 1 else { return }
+        throw APIRefusal(.badRequest, cause: "A dry run cannot check these changes together.", remedy: "Send one dry run for each value.")
     }
 
     /// Reads the body, up to `limit` bytes.

@@ -83,9 +83,8 @@ extension AuditLog {
     /// Records that a known caller was denied something, or that a change was refused.
     func recordRefusal(_ refusal: APIRefusal, of principal: Principal, _ request: APIRequest) {
         let status = refusal.problem.status
-        guard status == 403 || status < 500 && request.method != "GET" && request.method != "HEAD", admits(.refused(principal)) else {
-            return
-        }
+        let isChange: Bool = request.method != "GET" && request.method != "HEAD" && !request.isDryRun
+        guard status == 403 || status < 500 && isChange, admits(.refused(principal)) else { return }
         record(
             "refused",
             [

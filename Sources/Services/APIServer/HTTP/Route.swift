@@ -188,6 +188,7 @@ struct RouteTable: Sendable {
             routed.operation = route.operation
             routed.parameters = route.parameters(in: segments)
             routed.subject = route.subject(routed.parameters)
+            if route.declaration.hasDryRun { routed.isDryRun = try RequestValues.isSet("dryRun", request) }
             return RoutedRequest(route: route, request: routed)
         }
         throw refusal(of: request, allowed: allowed)

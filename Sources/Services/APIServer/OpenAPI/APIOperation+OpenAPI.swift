@@ -76,6 +76,7 @@ extension APIOperation {
     private var responses: [String: JSONValue] {
         var responses = [String(status): success(status)]
         if mayBeginTask { responses["202"] = success(202) }
+        if hasDryRun { responses["204"] = ["description": "With `dryRun`: the pool would accept the request now. Nothing was changed."] }
         if method == "GET", isAboutVersions { responses["304"] = ["description": "The version in If-None-Match is still current."] }
         for (status, kinds) in Dictionary(grouping: allProblems, by: \.status) {
             responses[String(status)] = failure(kinds.sorted { $0.rawValue < $1.rawValue })

@@ -32,7 +32,9 @@ enum OpenAPIExample {
         case .integer, .number: return JSONValue(numbers[path] ?? numbers[property] ?? 1)
         case .whole(let range): return JSONValue(min(max(numbers[path] ?? numbers[property] ?? 1, range.lowerBound), range.upperBound))
         case .oneOf(let allowed): return JSONValue(numbers[property] ?? allowed.first ?? 1)
-        case .boolean: return .boolean(!["inMaintenance", "force", "isLocked"].contains(property) && path != "BackupPlan.all")
+        case .boolean:
+            return .boolean(
+                !["inMaintenance", "force", "isLocked"].contains(property) && !["BackupPlan.all", "parameter.dryRun"].contains(path))
         case .nullable(let inner): return value(of: inner, called: path)
         case .list(let element, _): return [value(of: element, called: path)]
         case .map(keys: .form(let keys), let values): return [keys.example: value(of: values, called: path)]

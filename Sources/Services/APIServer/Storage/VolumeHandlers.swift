@@ -70,6 +70,7 @@ struct VolumeHandlers: Handlers {
     func changeVolume(_ request: APIRequest, _ wanted: ChangeVolumeRequest) async throws(APIRefusal) -> Reply<VolumeDocument> {
         var name = request.parameter("name")
         let changes = try wanted.changes()
+        try request.checkDryRun(ofCommands: changes.count)
         var newest: (read: Reading<VolumeDocument>, result: CommandResult)?
         for (number, change) in changes.enumerated() {
             let written = try await writes.write(.volume(try References.volume(named: name), change), for: request.part(number))
