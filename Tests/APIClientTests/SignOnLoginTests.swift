@@ -39,4 +39,22 @@ struct SignOnLoginTests {
         await client.shutdown()
         try await server.stop()
     }
+
+    @Test("a refusal ends the login at once, and a provider that stays away ends it soon", arguments: [(403, 1), (502, 4)])
+    func showsFailure(status: Int, questions: Int) async throws {
+        let pool = try StandInPool()
+        let failure = ProblemDocument(status == 403 ? .forbidden : .providerUnavailable, cause: "It failed.", remedy: "Ask for help.")
+        let problem = String(decoding: try APIJSON.encode(failure), as: UTF8.self)
+        let server = try await StandInServer(pool) { request, count in
+            count == 0 ? .answer(status: 200, body: Self.begun) : .answer(status: status, body: problem)
+        }
+        let client = try PoolClient(file: pool.file(["alpha": server]), eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
+
+        let error = await #expect(throws: ClientError.self) { try await client.logInWithProvider { _ in } }
+
+        if case .problem(let shown)? = error { #expect(shown.kind == failure.kind) } else { Issue.record("the problem was lost") }
+        #expect(server.heard.count == 1 + questions)
+        await client.shutdown()
+        try await server.stop()
+    }
 }

@@ -52,10 +52,10 @@ struct IdentityProviderTests {
 
     /// Runs `body` with a scene, and returns the failure.
     private func failure(
-        _ behaviour: StandInProvider.Behaviour = .init(), limits: ClientLimits = SignOnLimits.client,
+        _ behaviour: StandInProvider.Behaviour = .init(), more: String = "", limits: ClientLimits = SignOnLimits.client,
         _ body: (Scene) async throws -> Void = { _ = try await $0.logIn() }
     ) async throws -> SignOnFailure? {
-        let scene = try await Scene(behaviour, limits: limits)
+        let scene = try await Scene(behaviour, more: more, limits: limits)
         var found: SignOnFailure?
         do { try await body(scene) } catch let error as SignOnFailure { found = error }
         try await scene.end()
@@ -101,8 +101,8 @@ struct IdentityProviderTests {
         let refused = StandInProvider.Reply.answer(status, #"{"error": "unauthorized_client"}"#)
         var behaviour = StandInProvider.Behaviour()
         behaviour.replies = ["/token": refused, "/device": refused]
-        let expected = SignOnFailure.notConfigured(
-            cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json.")
+        let expected = SignOnFailure.unsuitable(
+            cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json (unauthorized_client).")
 
         let browser = try await failure(behaviour)
         let program = try await failure(behaviour) { _ = try await $0.port.beginDeviceLogin() }
@@ -211,6 +211,89 @@ struct IdentityProviderTests {
         }
         #expect(person.identity.subject == "4711")
         try await scene.end()
+    }
+
+    @Test(
+        "a device sends the secret unless the provider refuses it, and a browser always sends it",
+        arguments: [(false, false, [true, true]), (true, false, [true, true, false]), (true, true, [false, false])])
+    func omitsSecret(hasPublicDevices: Bool, isEntra: Bool, secrets: [Bool]) async throws {
+        var behaviour = StandInProvider.Behaviour()
+        behaviour.hasPublicDevices = hasPublicDevices
+        behaviour.isEntra = isEntra
+        let scene = try await Scene(behaviour)
+
+        let answer = try await scene.port.person(ofDevice: try await scene.port.beginDeviceLogin().deviceCode)
+        let person = try await scene.logIn()
+
+        #expect(answer == .confirmed(person))
+        #expect(scene.provider.requests.dropFirst(2).map { $0.authorization != nil } == secrets + [true])
+        try await scene.end()
+    }
+
+    @Test(
+        "each error of Entra ID ends a device login, and names its cause",
+        arguments: [
+            ["invalid_client", "AADSTS7000218: The request body must contain a secret.", "Allow public client flows"],
+            ["invalid_grant", "AADSTS53003: Access has been blocked.", "(invalid_grant, AADSTS53003)"],
+            ["authorization_declined", "", "denied the login"], ["bad_verification_code", "", "has expired"],
+            ["expired_token", "", "in time"],
+        ])
+    func explainsDeviceErrors(row: [String]) async throws {
+        var behaviour = StandInProvider.Behaviour()
+        behaviour.isEntra = true
+        behaviour.replies["/token"] = .answer(400, #"{"error": "\#(row[0])", "error_description": "\#(row[1])"}"#)
+
+        let found = try #require(try await failure(behaviour) { _ = try await $0.port.person(ofDevice: "d-1") })
+
+        #expect(found.cause.contains(row[2]) && found != .unavailable(cause: found.cause))
+    }
+
+    @Test("a device answer may have the former name of the address, and numbers as texts")
+    func readsFormerDeviceAnswer() async throws {
+        var behaviour = StandInProvider.Behaviour()
+        behaviour.replies["/device"] = .answer(
+            200, #"{"device_code": "d", "user_code": "U", "verification_url": "https://a.org/d", "expires_in": "900", "interval": "7"}"#)
+        let scene = try await Scene(behaviour)
+
+        let begun = try await scene.port.beginDeviceLogin()
+
+        #expect(begun.address == "https://a.org/d" && begun.lifetime == .seconds(900) && begun.interval == .seconds(7))
+        try await scene.end()
+    }
+
+    private static let roles = #", "roles": {"it": "manager"}"#
+    private static let groups = #", "groups": {"it": "lab"}"#
+
+    @Test("the user information gives the groups only if the token has none")
+    func asksForGroups() async throws {
+        var behaviour = StandInProvider.Behaviour()
+        behaviour.replies["/me"] = .answer(200, #"{"sub": "4711", "groups": ["it"]}"#)
+        let scene = try await Scene(behaviour, more: Self.roles + Self.groups)
+
+        let asked = try await scene.logIn()
+        scene.provider.change { $0.claims = ["groups": "[]"] }
+        let told = try await scene.logIn()
+
+        #expect(asked.role == .role(.manager) && asked.groups.map(\.text) == ["lab"])
+        #expect(told.role == .missing && told.groups.isEmpty)
+        #expect(scene.provider.requests.filter { $0.path == "/me" }.map(\.authorization) == ["Bearer a-1"])
+        try await scene.end()
+    }
+
+    @Test("a login without groups names the cause")
+    func explainsMissingGroups() async throws {
+        var foreign = StandInProvider.Behaviour()
+        foreign.replies["/me"] = .answer(200, #"{"sub": "4712", "groups": ["it"]}"#)
+
+        #expect(try await failure(more: Self.roles)?.cause.contains("no claim `groups`") == true)
+        #expect(try await failure(foreign, more: Self.roles)?.cause.contains("user information failed") == true)
+        #expect(try await failure(more: Self.groups) == nil)
+        for mark in [["hasgroups": "true"], ["_claim_names": #"{"groups": "src1"}"#]] {
+            var crowded = StandInProvider.Behaviour()
+            crowded.claims = mark
+            for more in [Self.roles, Self.groups] { #expect(try await failure(crowded, more: more)?.cause.contains("too many") == true) }
+            #expect(try await failure(crowded) == nil)
+        }
     }
 
     @Test("a server without sso.json has no provider, and a file that others can read is refused")

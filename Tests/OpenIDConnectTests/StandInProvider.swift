@@ -23,6 +23,10 @@ final class StandInProvider: Sendable {
         var head: String?
         /// The number of questions about a device login before the person confirms it.
         var timeout = 0
+        /// Whether the device flow refuses the client's secret, as that of Entra ID does.
+        var hasPublicDevices = false
+        /// Whether the description has the keys of Entra ID.
+        var isEntra = false
         /// Replies instead of the usual ones, by path.
         var replies: [String: Reply] = [:]
     }
@@ -109,15 +113,21 @@ private final class ProviderDesk: Sendable {
             let issuer = state.issuer
             switch request.path {
             case "/.well-known/openid-configuration":
-                let endpoints = ["authorization_endpoint": "login", "token_endpoint": "token", "jwks_uri": "keys"]
-                let members = endpoints.map { "\"\($0.key)\": \"\(issuer)/\($0.value)\"" } + ["\"issuer\": \"\(issuer)\""]
+                let endpoints = [
+                    "authorization_endpoint": "login", "token_endpoint": "token", "jwks_uri": "keys", "userinfo_endpoint": "me",
+                ]
+                let cloud: [String] = state.behaviour.isEntra ? [#""cloud_instance_name": "microsoftonline.com""#] : []
+                let members = endpoints.map { "\"\($0.key)\": \"\(issuer)/\($0.value)\"" } + ["\"issuer\": \"\(issuer)\""] + cloud
                 return .answer(200, "{\(members.joined(separator: ", ")), \"device_authorization_endpoint\": \"\(issuer)/device\"}")
             case "/keys": return .answer(200, "{\"keys\": [\(state.behaviour.published.map(\.document).joined(separator: ", "))]}")
             case "/device":
                 return .answer(
                     200,
                     #"{"device_code": "d-1", "user_code": "WDJB-MJHT", "verification_uri": "\#(issuer)/device", "expires_in": 600}"#)
+            case "/token" where state.behaviour.hasPublicDevices && request.form["device_code"] != nil && request.authorization != nil:
+                return .answer(401, #"{"error": "invalid_client", "error_description": "AADSTS700025: Client is public."}"#)
             case "/token": return Self.token(request.form, &state)
+            case "/me": return .answer(200, #"{"sub": "4711"}"#)
             default: return .answer(404, "")
             }
         }
@@ -142,7 +152,7 @@ private final class ProviderDesk: Sendable {
         }
         claims.merge(state.behaviour.claims) { $1 }
         let text = "{\(claims.map { "\"\($0.key)\": \($0.value)" }.joined(separator: ", "))}"
-        return .answer(200, #"{"id_token": "\#(state.behaviour.signer.token(text, head: state.behaviour.head))"}"#)
+        return .answer(200, #"{"access_token": "a-1", "id_token": "\#(state.behaviour.signer.token(text, head: state.behaviour.head))"}"#)
     }
 }
 

@@ -69,9 +69,7 @@ package actor IdentityProvider: SignOnPort {
 
     package func person(ofDevice code: String) async throws(SignOnFailure) -> DeviceAnswer {
         try await withProvider { port, provider throws(SignOnFailure) in
-            let answer = try await provider.askForToken([
-                "grant_type": "urn:ietf:params:oauth:grant-type:device_code", "device_code": code,
-            ])
+            let answer = try await provider.askForToken(ofDevice: code)
             switch answer.error {
             case "authorization_pending": return .waiting(slowDown: false)
             case "slow_down": return .waiting(slowDown: true)
@@ -84,10 +82,19 @@ package actor IdentityProvider: SignOnPort {
     private func person(
         provedBy answer: TokenDocument, nonce: String?, _ provider: KnownProvider
     ) async throws(SignOnFailure) -> DirectoryPerson {
-        if let error = answer.error { throw Self.failure(ofError: error) }
+        if let failure = Self.failure(in: answer) { throw failure }
         guard let token = answer.id_token else {
-            throw .unavailable(cause: "The identity provider's answer has no proof of your identity (ID token).")
+            throw .unsuitable(cause: "The identity provider's answer has no proof of your identity (ID token).")
         }
+        let claims: [String: JSONValue] = try await checkedClaims(of: token, nonce: nonce, provider)
+        let userInfo: [String: JSONValue] = try await missingGroups(of: claims, accessToken: answer.access_token, provider)
+        guard let person = provider.settings.person(claims, userInfo: userInfo) else { throw refusal(.noSubject) }
+        return person
+    }
+
+    private func checkedClaims(
+        of token: String, nonce: String?, _ provider: KnownProvider
+    ) async throws(SignOnFailure) -> [String: JSONValue] {
         do throws(TokenRefusal) {
             return try check(token, nonce, provider)
         } catch {
@@ -99,13 +106,29 @@ package actor IdentityProvider: SignOnPort {
         do throws(TokenRefusal) { return try check(token, nonce, renewed) } catch { throw refusal(error) }
     }
 
-    private func check(_ token: String, _ nonce: String?, _ provider: KnownProvider) throws(TokenRefusal) -> DirectoryPerson {
+    private func check(_ token: String, _ nonce: String?, _ provider: KnownProvider) throws(TokenRefusal) -> [String: JSONValue] {
         let settings = provider.settings
         let expected = TokenExpectation(issuer: settings.issuer, clientID: settings.clientID, nonce: nonce, now: clock.now().wall)
-        guard let person = settings.person(try IdentityToken.claims(of: token, signedWith: provider.keys, expected)) else {
-            throw .noSubject
+        return try IdentityToken.claims(of: token, signedWith: provider.keys, expected)
+    }
+
+    /// Returns the user information if the settings need groups, and the ID token has none. Otherwise the result is empty.
+    private func missingGroups(
+        of claims: [String: JSONValue], accessToken: String?, _ provider: KnownProvider
+    ) async throws(SignOnFailure) -> [String: JSONValue] {
+        let settings: SignOnSettings = provider.settings
+        guard settings.usesGroups, settings.directoryGroups(in: claims) == nil else { return [:] }
+        var trouble: String = ""
+        do throws(SignOnFailure) {
+            let userInfo: [String: JSONValue] = try await provider.userInfo(of: claims["sub"]?.text ?? "", accessToken: accessToken) ?? [:]
+            if settings.directoryGroups(in: userInfo) != nil { return userInfo }
+        } catch {
+            log.warning("The request for the user information of a single sign-on login failed. \(error.cause)")
+            trouble = " The request for your user information failed too. The agent's journal has the cause."
         }
-        return person
+        guard let failure = settings.refusal(withoutGroups: claims) else { return [:] }
+        log.warning("A single sign-on login was refused. \(failure.cause)")
+        throw .mismatched(cause: failure.cause + trouble, remedy: failure.remedy)
     }
 
     /// A wrong token is no mistake of the person, so an administrator should know about it.
@@ -115,16 +138,22 @@ package actor IdentityProvider: SignOnPort {
         return .mismatched(cause: error.cause, remedy: remedy)
     }
 
-    /// Reads an error of the provider (RFC 6749 §5.2, RFC 8628 §3.5). Its own description is left out, because it can be anything.
-    static func failure(ofError error: String) -> SignOnFailure {
+    /// Reads an error of the provider (RFC 6749 §5.2, RFC 8628 §3.5, and the words of Entra ID). Nil if the answer is none.
+    static func failure(in answer: some ProviderAnswer) -> SignOnFailure? {
+        guard let error = answer.error else { return nil }
+        guard !answer.refusesClient else {
+            // AADSTS7000218 asks for a secret, which Entra ID would refuse in the device flow.
+            let hint: String = answer.errorName.hasSuffix("AADSTS7000218") ? " The command line needs \"Allow public client flows\"." : ""
+            return .unsuitable(
+                cause:
+                    "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json (\(answer.errorName)).\(hint)")
+        }
         switch error {
-        case "access_denied": return .refused(cause: "The identity provider denied the login.")
-        case "invalid_grant": return .refused(cause: "This login attempt has expired or was already completed.")
-        case "invalid_client", "unauthorized_client":
-            return .notConfigured(cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json.")
-        default:
-            let word = error.filter { $0.isASCII && ($0.isLetter || $0 == "_") }.prefix(40)
-            return .refused(cause: "The identity provider refused the login (\(word)).")
+        case "access_denied", "authorization_declined": return .refused(cause: "The identity provider denied the login.")
+        // Entra ID uses `invalid_grant` for many causes, which only its number tells apart.
+        case "invalid_grant" where answer.errorName == error, "bad_verification_code":
+            return .refused(cause: "This login attempt has expired or was already completed.")
+        default: return .refused(cause: "The identity provider refused the login (\(answer.errorName)).")
         }
     }
 

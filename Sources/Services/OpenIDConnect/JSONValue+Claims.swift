@@ -23,6 +23,9 @@ extension JSONValue {
         }
     }
 
+    /// A whole number, also in a text.
+    var wholeNumber: Int? { text.flatMap { Int($0) } ?? number.flatMap { Int(exactly: $0.rounded()) } }
+
     /// One text or a list of texts, as a list. Other values are left out.
     var texts: [String] {
         switch self {

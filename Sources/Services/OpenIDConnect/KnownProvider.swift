@@ -50,36 +50,71 @@ struct KnownProvider: Sendable {
 
     /// Sends a request to the token endpoint. An error of the provider is a part of the answer.
     func askForToken(_ form: KeyValuePairs<String, String>) async throws(SignOnFailure) -> TokenDocument {
-        try await post(TokenDocument.self, addresses.token, form)
+        try await post(TokenDocument.self, addresses.token, form, secret: settings.clientSecret)
+    }
+
+    func askForToken(ofDevice code: String) async throws(SignOnFailure) -> TokenDocument {
+        try await postAsDevice(
+            TokenDocument.self, addresses.token, ["grant_type": "urn:ietf:params:oauth:grant-type:device_code", "device_code": code])
+    }
+
+    /// Returns the claims that the provider has about the owner of an access token (OpenID Connect Core §5.3). Nil if it has no such service.
+    func userInfo(of subject: String, accessToken: String?) async throws(SignOnFailure) -> [String: JSONValue]? {
+        guard let address = addresses.userInfo, let token = accessToken, token.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
+            return nil
+        }
+        let claims = try await Self.send([String: JSONValue].self, address, client, form: nil, authorization: "Bearer \(token)")
+        // The access token could belong to somebody else (§5.3.2).
+        guard claims["sub"]?.text == subject else {
+            throw .unavailable(cause: "The identity provider at \(address.server) has not answered with your user information.")
+        }
+        return claims
     }
 
     func beginDeviceLogin() async throws(SignOnFailure) -> DeviceLogin {
         guard let address = addresses.device else {
             throw .unsuitable(cause: "The identity provider does not support single sign-on from the command line.")
         }
-        let begun = try await post(DeviceDocument.self, address, ["scope": settings.scope])
+        let begun = try await postAsDevice(DeviceDocument.self, address, ["scope": settings.scope])
+        if let failure = IdentityProvider.failure(in: begun) { throw failure }
         // The command line shows these texts, and a browser opens the addresses.
-        let isUsable =
-            SignOnLimits.userCodeBytes.contains(begun.user_code.utf8.count)
-            && begun.user_code.utf8.allSatisfy { (0x20...0x7E).contains($0) }
-            && (1...SignOnLimits.codeBytes).contains(begun.device_code.utf8.count) && WebAddress(begun.verification_uri) != nil
-        guard isUsable else { throw Self.unreadable(address) }
+        guard let userCode = begun.user_code, SignOnLimits.userCodeBytes.contains(userCode.utf8.count),
+            userCode.utf8.allSatisfy({ (0x20...0x7E).contains($0) }), let deviceCode = begun.device_code,
+            (1...SignOnLimits.codeBytes).contains(deviceCode.utf8.count), let page = begun.verification_uri ?? begun.verification_url,
+            WebAddress(page) != nil, let lifetime = begun.expires_in?.wholeNumber
+        else { throw Self.unreadable(address) }
         return DeviceLogin(
-            deviceCode: begun.device_code, userCode: begun.user_code, address: begun.verification_uri,
+            deviceCode: deviceCode, userCode: userCode, address: page,
             completeAddress: begun.verification_uri_complete.flatMap(WebAddress.init)?.description,
-            interval: .seconds(Self.clamp(begun.interval ?? 5, SignOnLimits.intervalSeconds)),
-            lifetime: .seconds(Self.clamp(begun.expires_in, SignOnLimits.lifetimeSeconds)))
+            interval: .seconds(Self.clamp(begun.interval?.wholeNumber ?? 5, SignOnLimits.intervalSeconds)),
+            lifetime: .seconds(Self.clamp(lifetime, SignOnLimits.lifetimeSeconds)))
+    }
+
+    /// Sends a form of the device flow. RFC 8628 §3.1 asks for the secret, but some providers treat each device as a public client.
+    private func postAsDevice<Answer: ProviderAnswer>(
+        _ type: Answer.Type, _ address: WebAddress, _ form: KeyValuePairs<String, String>
+    ) async throws(SignOnFailure) -> Answer {
+        let secret: ClientSecret? = addresses.isEntra ? nil : settings.clientSecret
+        let answer: Answer = try await post(type, address, form, secret: secret)
+        guard answer.refusesClient, secret != nil else { return answer }
+        // A provider that needs the secret answers its absence in many ways. Its first answer has the cause.
+        do throws(SignOnFailure) {
+            let second: Answer = try await post(type, address, form, secret: nil)
+            return second.refusesClient || second.error == "invalid_request" ? answer : second
+        } catch {
+            return answer
+        }
     }
 
     private static func clamp(_ value: Int, _ range: ClosedRange<Int>) -> Int { min(max(value, range.lowerBound), range.upperBound) }
 
-    /// Sends a form with this program's name and secret.
+    /// Sends a form with this program's name.
     private func post<Document: Decodable>(
-        _ type: Document.Type, _ address: WebAddress, _ form: KeyValuePairs<String, String>
+        _ type: Document.Type, _ address: WebAddress, _ form: KeyValuePairs<String, String>, secret: ClientSecret?
     ) async throws(SignOnFailure) -> Document {
         var body = WebAddress.form(form) + "&" + WebAddress.form(["client_id": settings.clientID])
         var authorization: String?
-        if let secret = settings.clientSecret {
+        if let secret {
             if addresses.takesSecretInForm {
                 body += "&" + WebAddress.form(["client_secret": secret.text])
             } else {
@@ -120,13 +155,8 @@ struct KnownProvider: Sendable {
         do {
             return try APIJSON.decode(type, from: answer.body)
         } catch {
-            throw failure(in: answer.body) ?? unreadable(address)
+            throw unreadable(address)
         }
-    }
-
-    /// Returns the error that a document describes, or nil if it describes none.
-    private static func failure(in body: Data) -> SignOnFailure? {
-        do { return try APIJSON.decode(TokenDocument.self, from: body).error.map(IdentityProvider.failure) } catch { return nil }
     }
 
     private static func unreadable(_ address: WebAddress) -> SignOnFailure {

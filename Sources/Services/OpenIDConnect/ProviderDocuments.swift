@@ -9,6 +9,9 @@ struct ProviderDocument: Decodable {
     let token_endpoint: String
     let jwks_uri: String
     let device_authorization_endpoint: String?
+    let userinfo_endpoint: String?
+    /// Only Entra ID has this key.
+    let cloud_instance_name: String?
     let token_endpoint_auth_methods_supported: [String]?
 }
 
@@ -18,6 +21,9 @@ struct ProviderAddresses: Hashable, Sendable {
     let token: WebAddress
     let keys: WebAddress
     let device: WebAddress?
+    let userInfo: WebAddress?
+    /// Entra ID has the device flow only for public clients, and refuses a secret there (AADSTS700025).
+    let isEntra: Bool
     /// Whether the client's secret is a part of the form, and not of the header.
     let takesSecretInForm: Bool
 
@@ -35,6 +41,9 @@ struct ProviderAddresses: Hashable, Sendable {
         self.authorization = authorization
         self.token = token
         self.keys = keys
+        // Most logins do not need this address, so a bad one does not prevent them.
+        userInfo = document.userinfo_endpoint.flatMap(WebAddress.init).flatMap { $0.isEncrypted || !issuer.isEncrypted ? $0 : nil }
+        isEntra = document.cloud_instance_name != nil
         let methods = document.token_endpoint_auth_methods_supported ?? ["client_secret_basic"]
         takesSecretInForm = !methods.contains("client_secret_basic")
     }
@@ -93,17 +102,40 @@ struct ProviderKey: Sendable {
 }
 
 /// The answer of a provider that has ended a login, or refuses to (RFC 6749 §5).
-struct TokenDocument: Decodable {
+struct TokenDocument: ProviderAnswer {
     let id_token: String?
+    let access_token: String?
     let error: String?
+    let error_description: String?
+}
+
+/// An answer that can be an error of OAuth (RFC 6749 §5.2).
+protocol ProviderAnswer: Decodable {
+    var error: String? { get }
+    var error_description: String? { get }
+}
+
+extension ProviderAnswer {
+    var refusesClient: Bool { error == "invalid_client" || error == "unauthorized_client" }
+
+    /// The word of the error, and the number that Entra ID gives it. The description is left out, because it can be anything.
+    var errorName: String {
+        let word: String = String((error ?? "").filter { $0.isASCII && ($0.isLetter || $0 == "_") }.prefix(40))
+        return error_description?.prefixMatch(of: #/AADSTS[0-9]{1,10}/#).map { "\(word), \($0.output)" } ?? word
+    }
 }
 
 /// The answer of a provider that has begun a device login (RFC 8628 §3.2).
-struct DeviceDocument: Decodable {
-    let device_code: String
-    let user_code: String
-    let verification_uri: String
+struct DeviceDocument: ProviderAnswer {
+    let device_code: String?
+    let user_code: String?
+    let verification_uri: String?
+    /// The name in the drafts of the RFC. Google and the first version of Entra ID use it.
+    let verification_url: String?
     let verification_uri_complete: String?
-    let expires_in: Int
-    let interval: Int?
+    /// That version of Entra ID sends these numbers as texts.
+    let expires_in: JSONValue?
+    let interval: JSONValue?
+    let error: String?
+    let error_description: String?
 }

@@ -37,6 +37,9 @@ private final class FakeSignOn: SignOnPort {
     }
 
     func person(ofDevice code: String) async throws(SignOnFailure) -> DeviceAnswer {
+        if code == "unsuitable" { throw .unsuitable(cause: "The client is wrong.") }
+        if code == "broken" { throw .notConfigured(cause: "The file /private is wrong.") }
+        if code == "away" { throw .unavailable(cause: "The provider is away.") }
         guard code == "d-1" else { throw .refused(cause: "The code is wrong.") }
         let isFirst = questions.withLock { questions in
             questions += 1
@@ -249,6 +252,15 @@ struct SignOnTests {
         #expect(own.ssoSubject == "4711")
         _ = try await scene.send("PATCH", "/v1/accounts/ulla", #"{"ssoSubject": ""}"#)
         #expect(await scene.gateway.state.account(named: "ulla")?.externalIdentity == nil)
+    }
+
+    @Test("only a failure that can pass lets a program ask again", arguments: [("unsuitable", 403), ("broken", 403), ("away", 502)])
+    func endsPolling(code: String, status: Int) async throws {
+        let scene = try await Scene(signOn: FakeSignOn(Self.person()))
+
+        let answer = try await scene.send("POST", "/v1/sso/device/result", #"{"deviceCode": "\#(code)"}"#, as: nil)
+
+        #expect(answer.status == status && !answer.text.contains("/private"))
     }
 
     @Test("a server without a provider has no such login")

@@ -108,8 +108,18 @@ struct SignOnHandlers: Handlers {
     }
 
     func finishDeviceLogin(_ request: APIRequest, _ wanted: DeviceResultRequest) async throws(APIRefusal) -> Reply<DeviceResultDocument> {
-        let code = wanted.deviceCode
-        switch try await asking({ port throws(SignOnFailure) in try await port.person(ofDevice: code) }) {
+        let answer: DeviceAnswer
+        do throws(SignOnFailure) {
+            answer = try await api.signOn.person(ofDevice: wanted.deviceCode)
+        } catch {
+            // A client asks again if the provider is unavailable. These failures would stay, so they end the login.
+            switch error {
+            case .notConfigured: throw APIRefusal(.forbidden, cause: APIRefusal.invalidSignOnSettings, remedy: error.remedy)
+            case .unsuitable: throw APIRefusal(.forbidden, cause: error.cause, remedy: error.remedy)
+            default: throw APIRefusal(error)
+            }
+        }
+        switch answer {
         case .waiting(let slowDown): return try await secretReply(DeviceResultDocument(slowDown: slowDown))
         case .confirmed(let person):
             return try await secretReply(
@@ -131,13 +141,13 @@ struct SignOnHandlers: Handlers {
 }
 
 extension APIRefusal {
+    /// The real cause can name files of this server, and the caller is still unknown. The log has it.
+    fileprivate static let invalidSignOnSettings: String = "This server's single sign-on settings (sso.json) are not valid."
+
     init(_ failure: SignOnFailure) {
         switch failure {
         case .absent: self.init(.notFound, cause: failure.cause, remedy: failure.remedy)
-        // The cause can name files of this server, and the caller is still unknown. The log has it.
-        case .notConfigured:
-            self.init(
-                .providerUnavailable, cause: "This server's single sign-on settings (sso.json) are not valid.", remedy: failure.remedy)
+        case .notConfigured: self.init(.providerUnavailable, cause: Self.invalidSignOnSettings, remedy: failure.remedy)
         case .unavailable, .unsuitable: self.init(.providerUnavailable, cause: failure.cause, remedy: failure.remedy)
         case .refused, .mismatched: self.init(.forbidden, cause: failure.cause, remedy: failure.remedy)
         case .tooMany:
