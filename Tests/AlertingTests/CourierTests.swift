@@ -45,6 +45,84 @@ struct CourierTests {
             received.allSatisfy { $0.arguments.contains("--config") && !$0.arguments.contains("pa:ss") && !$0.arguments.contains("token") })
     }
 
+    private func oauth(
+        _ scene: AlertScene, server: String = "microsoft365", user: String = "ovm@example.org", secret: String = AlertScene.password,
+        issuer: String = "issuer", path: String = "/tenant/oauth2/v2.0/token"
+    ) -> AlertSettingsChange {
+        AlertSettingsChange(
+            mailServer: scene.url("smtp", server), mailUser: user, mailPassword: secret,
+            mailClient: MailClient(tokenURL: scene.url("https", issuer, path), id: "app-1", scope: MailClient.standardScope))
+    }
+
+    @Test("a user with a domain logs in although the server offers GSSAPI, and a wrong password is tried once")
+    func logsInToExchange() async throws {
+        let scene = try AlertScene()
+
+        for (server, user) in [("exchange", "ovm@example.org"), ("exchange", #"CLINIC\ovm"#), ("cram", "ovm@example.org")] {
+            let change = AlertSettingsChange(mailServer: scene.url("smtp", server), mailUser: user, mailPassword: AlertScene.password)
+            #expect(try await send(change, scene) == AlertDelivery(isSent: true), "\(server) \(user)")
+        }
+        let wrong = try await send(login(scene.url("smtp", "exchange"), "wrong"), scene)
+
+        #expect(try scene.received().map(\.isLoggedIn) == [true, true, true])
+        #expect(wrong.failure?.includes(.alertSendFailed(fault: "login")) == true)
+        #expect(try String(contentsOfFile: "\(scene.folder)/wrong-passwords", encoding: .utf8) == "x")
+    }
+
+    @Test(
+        "the name in EHLO is a full one, or else an address",
+        arguments: [
+            ["xen1.example.org\n", "other.example.org", "10.0.0.1", "xen1.example.org"],
+            ["xen1\n", "xen1.example.org\n", "10.0.0.1", "xen1.example.org"], ["xen1\n", "xen1\n", "10.0.0.1", "[10.0.0.1]"],
+            ["xen1\n", "localhost.localdomain\n", "fd00::1", "[IPv6:fd00::1]"], ["xen_1.a", "", "fe80::1%eth0", "[127.0.0.1]"],
+        ])
+    func greets(row: [String]) {
+        #expect(GreetingName.choose(host: row[0], canonical: { row[1] }, addresses: { ["127.0.0.1", row[2]] }) == row[3])
+    }
+
+    @Test("a client of OAuth gets a token and logs in with it, and neither secret is in the list of processes")
+    func logsInWithToken() async throws {
+        let scene = try AlertScene()
+
+        let delivery = try await send(oauth(scene), scene)
+        let received = try scene.received()
+
+        #expect(delivery == AlertDelivery(isSent: true))
+        #expect(received.map(\.channel) == ["token", "mail"] && received.last?.isLoggedIn == true)
+        #expect(
+            received.allSatisfy { $0.arguments.contains("--config") && !$0.arguments.contains("pa:ss") && !$0.arguments.contains("eyJ0") })
+    }
+
+    @Test("each failure at Microsoft 365 has its cause, no secret, and the same words each time")
+    func explainsOAuth() async throws {
+        let scene = try AlertScene()
+        var behindProxy = oauth(scene)
+        behindProxy.proxy = scene.url("http", "closed")
+        let disabled = "Login denied (535 5.7.139 Authentication unsuccessful, basic authentication is disabled)"
+        let cases: [(AlertSettingsChange, Message)] = [
+            (login(scene.url("smtp", "microsoft365")), .alertSendFailed(detail: disabled, fault: "login")),
+            (
+                oauth(scene, secret: "a&b=c+d"),
+                .alertSendNoToken(detail: "invalid_client, AADSTS7000215: Invalid client secret (hidden)", refused: true)
+            ),
+            (oauth(scene, path: "/tenant"), .alertSendNoToken(detail: "the answer has the HTTP status 404, and no token")),
+            (oauth(scene, issuer: "closed"), .alertSendNoToken), (behindProxy, .alertSendNoToken),
+            (
+                oauth(scene, user: "other@example.org"),
+                .alertSendFailed(detail: "Login denied (535 5.7.3 Authentication unsuccessful)", fault: "token")
+            ),
+            (oauth(scene, server: "exchange"), .alertSendFailed(fault: "method")),
+            (login(scene.url("smtp", "kerberos")), .alertSendFailed(fault: "method")),
+        ]
+
+        for (change, expected) in cases {
+            let delivery = try await send(change, scene)
+            #expect(!delivery.isSent && delivery.failure?.includes(expected) == true, "\(delivery)")
+        }
+        #expect(try await send(oauth(scene), scene, trusts: false).failure?.includes(.alertSendNoToken) == true)
+        #expect(try scene.received().map(\.channel) == ["token", "token"])
+    }
+
     @Test("each failure has its cause, and no secret")
     func explainsFailures() async throws {
         let scene = try AlertScene()

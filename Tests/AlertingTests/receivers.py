@@ -1,4 +1,4 @@
-"""receivers.py FOLDER [ADDRESS]: mail servers (aiosmtpd) and a webhook on free ports, by default of the loopback address.
+"""receivers.py FOLDER [ADDRESS]: mail servers (aiosmtpd), a webhook and an issuer of tokens on free ports, by default of loopback.
 
 The first line of the output has the ports. Each message is a line of FOLDER/received before its sender gets an answer. The program ends
 with its standard input.
@@ -7,6 +7,7 @@ import asyncio
 import email
 import email.policy
 import glob
+import hmac
 import http.server
 import json
 import logging
@@ -17,12 +18,15 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.parse
+import uuid
 
 from aiosmtpd.smtp import SMTP, AuthResult
 
 folder = sys.argv[1]
 address = sys.argv[2] if len(sys.argv) > 2 else "127.0.0.1"
 PASSWORD = 'se"c\\ret pa:ss'
+TOKEN = "eyJ0" + "token-_." * 300
 logging.disable(logging.CRITICAL)
 
 
@@ -71,8 +75,65 @@ class Webhook(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class Issuer(Webhook):
+    """The token endpoint of Entra ID for client credentials."""
+
+    def do_POST(self):
+        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        wanted = {"grant_type": "client_credentials", "client_id": "app-1", "client_secret": PASSWORD}
+        if self.path != "/tenant/oauth2/v2.0/token":
+            status, body = 404, "<html>"
+        elif form == {**wanted, "scope": "https://outlook.office365.com/.default"}:
+            record(channel="token", subject=self.path, text="")
+            status, body = 200, json.dumps({"token_type": "Bearer", "expires_in": 3599, "access_token": TOKEN})
+        else:
+            description = f"AADSTS7000215: Invalid client secret {form['client_secret']}.\r\nTrace ID: {uuid.uuid4()}\r\nTimestamp: now"
+            status, body = 401, json.dumps({"error": "invalid_client", "error_description": description})
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+
+class Strict(Mailbox):
+    """Wants a full name or an address in EHLO, and offers these methods of login."""
+
+    def __init__(self, methods):
+        self.methods = methods
+
+    async def handle_EHLO(self, server, session, envelope, name, lines):
+        if "." not in name and not name.startswith("[IPv6:"):
+            return ["504 5.5.2 Helo command rejected: need fully-qualified hostname"]
+        session.host_name = name
+        return [f"250-AUTH {self.methods}" if line.startswith("250-AUTH") else line for line in lines]
+
+    async def auth_CRAM__MD5(self, server, words):
+        answer = await server.challenge_auth(b"<1@mail>")
+        return AuthResult(success=answer.split()[-1].decode() == hmac.new(PASSWORD.encode(), b"<1@mail>", "md5").hexdigest(), handled=False)
+
+    async def auth_XOAUTH2(self, server, words):
+        answer = await server.challenge_auth("")
+        refusal = f"535 5.7.3 Authentication unsuccessful [{uuid.uuid4()}.prod.outlook.com]"
+        isRight = answer.decode() == f"user=ovm@example.org\1auth=Bearer {TOKEN}\1\1"
+        return AuthResult(success=isRight, handled=False, message=None if isRight else refusal)
+
+
+class LongLines(SMTP):
+    """An answer in a login can have 12288 bytes (RFC 4954)."""
+
+    line_length_limit = 12_288
+
+
 def check(server, session, envelope, mechanism, login):
-    return AuthResult(success=(login.login, login.password) == (b"ovm", PASSWORD.encode()), handled=False)
+    isRight = login.login in (b"ovm", b"ovm@example.org", b"CLINIC\\ovm") and login.password == PASSWORD.encode()
+    if not isRight:
+        with open(f"{folder}/wrong-passwords", "a") as file:
+            file.write("x")
+    return AuthResult(success=isRight, handled=False)
+
+
+def refuse_password(*arguments):
+    return AuthResult(success=False, handled=False, message="535 5.7.139 Authentication unsuccessful, basic authentication is disabled.")
 
 
 async def main():
@@ -90,6 +151,17 @@ async def main():
     ]:
         server = await loop.create_server(lambda options=options: SMTP(Mailbox(), hostname="mail", **options), address, 0, ssl=outer)
         ports[name] = server.sockets[0].getsockname()[1]
+    for name, methods, authenticator in [
+        ("exchange", "GSSAPI NTLM LOGIN", check), ("cram", "GSSAPI CRAM-MD5", check), ("kerberos", "GSSAPI", check),
+        ("microsoft365", "LOGIN XOAUTH2", refuse_password),
+    ]:
+        options = {"handler": Strict(methods), "authenticator": authenticator, "tls_context": tls, "auth_required": True}
+        server = await loop.create_server(lambda options=options: LongLines(hostname="mail", **options), address, 0)
+        ports[name] = server.sockets[0].getsockname()[1]
+    issuer = http.server.ThreadingHTTPServer((address, 0), Issuer)
+    issuer.socket = tls.wrap_socket(issuer.socket, server_side=True)
+    ports["issuer"] = issuer.server_port
+    threading.Thread(target=issuer.serve_forever, daemon=True).start()
     web = http.server.ThreadingHTTPServer((address, 0), Webhook)
     threading.Thread(target=web.serve_forever, daemon=True).start()
     silent, closed = socket.create_server((address, 0)), socket.socket()

@@ -16,8 +16,8 @@ struct AlertRoundTripTests {
                 machines: [VirtualMachineID(4)])
         }
         let change = AlertSettingsChange(
-            mailTo: ["a@b"], mailFrom: "c@d", mailServer: "smtp://m", mailUser: "u", mailPassword: "p", webhook: "http://w",
-            proxy: "http://p")
+            mailTo: ["a@b"], mailFrom: "c@d", mailServer: "smtp://m", mailUser: "u", mailPassword: "p",
+            mailClient: MailClient(tokenURL: "https://t", id: "i", scope: "s"), webhook: "http://w", proxy: "http://p")
         let commands: [AlertCommand] = [
             .configure(AlertSettingsChange(mailTo: [], webhook: "")), .configure(change), .report(present: causes, gone: []),
             .report(present: [], gone: ["a"]), .delivered(.mail, through: 2, failure: nil),
@@ -38,6 +38,7 @@ struct AlertRoundTripTests {
         }
 
         #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state)).alerts == state.alerts)
-        #expect(state.alerts.all.count == 2)
+        #expect(state.alerts.all.count == 2 && state.alerts.settings.mailClient == change.mailClient)
+        #expect(PoolCommand.alerts(.configure(change)).minimumFormat == 2)
     }
 }

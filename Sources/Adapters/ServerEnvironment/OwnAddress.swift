@@ -20,7 +20,8 @@ package enum OwnAddress {
         return others.first { !isLocal($0) } ?? name
     }
 
-    private static func isLocal(_ address: String) -> Bool {
+    /// Whether the address is one of the loopback interface or of a single link.
+    package static func isLocal(_ address: String) -> Bool {
         address == "::1" || ["127.", "169.254.", "fe80:"].contains { address.hasPrefix($0) }
     }
 

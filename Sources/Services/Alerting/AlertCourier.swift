@@ -18,6 +18,20 @@ package struct AlertCourier: Sendable {
         case timedOut
     }
 
+    private struct Run {
+        let end: ChildProgram.End
+        let output: String
+
+        /// The error of curl. The time in it would make each failure another one.
+        var cause: String {
+            let line: Substring = end.errors.split(separator: "\n").first { $0.hasPrefix("curl: (") } ?? ""
+            return String(line.drop { $0 != ")" }.dropFirst(2)).replacing(#/\ after [0-9]+ ms/#, with: "")
+        }
+
+        /// Whether curl has given up a login without an attempt, because the mail server offers none of the allowed methods.
+        var lacksLoginMethod: Bool { end.status == 67 && output.split(whereSeparator: \.isNewline).allSatisfy { $0.hasPrefix("2") } }
+    }
+
     private final class Cancellation: Sendable {
         let isCancelled = Atomic(false)
     }
@@ -59,23 +73,66 @@ package struct AlertCourier: Sendable {
     private func deliver(
         _ letter: AlertLetter, by channel: AlertChannel, _ settings: AlertSettings, at time: PoolTime, check: () throws(Stop) -> Void
     ) throws(Stop) -> AlertDelivery {
-        let isLocal = channel == .mail && settings.mailServer.isEmpty
-        let body = channel == .mail ? letter.mail(settings, at: time, identifier: .random(), newline: isLocal ? "\n" : "\r\n") : letter.json
-        let program = isLocal ? localMailer(settings) : ChildProgram(path: curl, arguments: arguments(for: channel, settings))
+        let server: String = letter.server
+        guard channel == .mail else {
+            let options: [(String, String)] = [("url", settings.webhook), ("proxy", settings.proxy)]
+            let run: Run? = try runCurl(arguments(for: .webhook, settings), options, input: letter.json, check: check)
+            return delivery(after: run, by: .webhook, settings, from: server)
+        }
+        let isLocal: Bool = settings.mailServer.isEmpty
+        let mail: [UInt8] = letter.mail(settings, at: time, identifier: .random(), newline: isLocal ? "\n" : "\r\n")
+        guard isLocal else { return try submit(mail, settings, from: server, check: check) }
+        let program: ChildProgram = localMailer(settings)
+        guard let end = try Self.run(program, input: mail, secondInput: nil, check: check)?.end else {
+            return AlertDelivery(failure: .alertSendNoProgram(server: server, program: program.path, mail: true))
+        }
+        let failure = Message.alertSendmailFailed(server: server, status: Int(end.status), detail: Self.shown(end.errors, settings))
+        return AlertDelivery(isSent: end.status == 0, failure: end.status == 0 ? nil : failure)
+    }
+
+    /// Gives the mail to the mail server.
+    private func submit(
+        _ mail: [UInt8], _ settings: AlertSettings, from server: String, check: () throws(Stop) -> Void
+    ) throws(Stop) -> AlertDelivery {
+        var settings: AlertSettings = settings
+        if let client = settings.mailClient {
+            let request: [(String, String)] = TokenAnswer.request(of: client, secret: settings.mailPassword, proxy: settings.proxy)
+            guard let run = try runCurl([], request, input: [], check: check) else { return noCurl(on: server) }
+            func noToken(_ detail: String, isRefused: Bool = false) -> AlertDelivery {
+                AlertDelivery(failure: .alertSendNoToken(server: server, detail: Self.shown(detail, settings), refused: isRefused))
+            }
+            guard run.end.status == 0 else { return noToken(run.cause) }
+            switch TokenAnswer(output: run.output) {
+            case .refusal(let cause): return noToken(cause, isRefused: true)
+            case .unreadable(let status): return noToken("the answer has the HTTP status \(status), and no token")
+            // From here on, the token is the secret that no failure may repeat.
+            case .token(let token): settings.mailPassword = token
+            }
+        }
+        // The path is the name for EHLO.
+        var envelope: [(String, String)] = [("url", "\(settings.mailServer)/\(GreetingName.find())"), ("mail-from", settings.sender)]
+        envelope += settings.mailTo.map { ("mail-rcpt", $0) }
+        let logins: [MailLogin?] = settings.mailUser.isEmpty ? [nil] : settings.mailClient == nil ? [.password, .challenge] : [.token]
+        var run: Run?
+        for login in logins {
+            let options: [(String, String)] = login?.options(user: settings.mailUser, secret: settings.mailPassword) ?? []
+            run = try runCurl(arguments(for: .mail, settings), envelope + options, input: mail, check: check)
+            // A wrong password is tried only once, because a directory locks the account after a few attempts.
+            guard run?.lacksLoginMethod == true else { break }
+        }
+        return delivery(after: run, by: .mail, settings, from: server)
+    }
+
+    /// Nil if the program did not start.
+    private static func run(
+        _ program: ChildProgram, input: [UInt8], secondInput: [UInt8]?, check: () throws(Stop) -> Void
+    ) throws(Stop) -> Run? {
         var output: [UInt8] = []
-        let result = try program.run(input: body, secondInput: isLocal ? nil : Self.configuration(for: channel, settings), check: check) {
-            (part) throws(Stop) in
+        let result = try program.run(input: input, secondInput: secondInput, check: check) { (part) throws(Stop) in
             output += part.prefix(Self.answerBytes - output.count)
         }
-        guard case .success(let end) = result else {
-            return AlertDelivery(failure: .alertSendNoProgram(server: letter.server, program: program.path, mail: isLocal))
-        }
-        guard !isLocal else {
-            let failure = Message.alertSendmailFailed(
-                server: letter.server, status: Int(end.status), detail: Self.shown(end.errors, settings))
-            return AlertDelivery(isSent: end.status == 0, failure: end.status == 0 ? nil : failure)
-        }
-        return Self.outcome(of: end, answer: String(decoding: output, as: UTF8.self), by: channel, settings, from: letter.server)
+        guard case .success(let end) = result else { return nil }
+        return Run(end: end, output: String(decoding: output, as: UTF8.self))
     }
 
     /// Mail systems need their setuid or setgid bit, which the agent's unit forbids. dma would fail, and Exim would accept the mail and
@@ -91,13 +148,26 @@ package struct AlertCourier: Sendable {
 
     // MARK: curl
 
-    /// The options that are not secret. curl follows no redirect, because the next address would get the alerts unchecked.
-    private func arguments(for channel: AlertChannel, _ settings: AlertSettings) -> [String] {
+    /// curl follows no redirect, because the next address would get the alerts or the secret unchecked.
+    ///
+    /// - Parameter options: they go through a pipe, so they may have secrets.
+    private func runCurl(
+        _ arguments: [String], _ options: [(String, String)], input: [UInt8], check: () throws(Stop) -> Void
+    ) throws(Stop) -> Run? {
         // `--disable` must be the first one: it ignores the configuration of the user.
-        var words = [
-            "--disable", "--config", ChildProgram.secondInputPath, "--silent", "--show-error", "--globoff", "--output", "/dev/null",
-        ]
+        var words: [String] = ["--disable", "--config", ChildProgram.secondInputPath, "--silent", "--show-error", "--globoff"]
         if let authorityFile { words += ["--cacert", authorityFile] }
+        let configuration: [UInt8] = Array(options.map { CurlOption.line($0, $1) + "\n" }.joined().utf8)
+        return try Self.run(ChildProgram(path: curl, arguments: words + arguments), input: input, secondInput: configuration, check: check)
+    }
+
+    private func noCurl(on server: String) -> AlertDelivery {
+        AlertDelivery(failure: .alertSendNoProgram(server: server, program: curl, mail: false))
+    }
+
+    /// The options that are not secret.
+    private func arguments(for channel: AlertChannel, _ settings: AlertSettings) -> [String] {
+        let words: [String] = ["--output", "/dev/null"]
         guard channel == .mail else {
             return words + [
                 "--proto", "=http,https", "--header", "Content-Type: application/json", "--header", "Expect:", "--user-agent", "ovm",
@@ -111,29 +181,19 @@ package struct AlertCourier: Sendable {
             + (isStrict ? ["--ssl-reqd"] : ["--ssl", "--insecure"])
     }
 
-    private static func configuration(for channel: AlertChannel, _ settings: AlertSettings) -> [UInt8] {
-        var options = [("url", settings.webhook), ("proxy", settings.proxy)]
-        if channel == .mail {
-            // The path is the name for EHLO.
-            options = [("url", "\(settings.mailServer)/\(hostName)"), ("mail-from", settings.sender)]
-            options += settings.mailTo.map { ("mail-rcpt", $0) }
-            if !settings.mailUser.isEmpty { options.append(("user", "\(settings.mailUser):\(settings.mailPassword)")) }
-        }
-        return Array(options.map { CurlOption.line($0, $1) + "\n" }.joined().utf8)
+    private func delivery(after run: Run?, by channel: AlertChannel, _ settings: AlertSettings, from server: String) -> AlertDelivery {
+        run.map { Self.outcome(of: $0, by: channel, settings, from: server) } ?? noCurl(on: server)
     }
 
-    private static var hostName: String {
-        let name = SystemFile.text("/proc/sys/kernel/hostname")?.filter { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
-        return name.flatMap { $0.isEmpty ? nil : $0 } ?? "localhost"
-    }
-
-    /// - Parameter answer: the status of HTTP, or the lines of the mail server.
-    private static func outcome(
-        of end: ChildProgram.End, answer: String, by channel: AlertChannel, _ settings: AlertSettings, from server: String
-    ) -> AlertDelivery {
+    private static func outcome(of run: Run, by channel: AlertChannel, _ settings: AlertSettings, from server: String) -> AlertDelivery {
+        let end: ChildProgram.End = run.end
+        // The status of HTTP, or the lines of the mail server.
+        let answer: String = run.output
         // A mail server answers 4xx or 5xx to a command that it refuses. Its answer to QUIT does not count.
         let lines = answer.split(whereSeparator: \.isNewline)
-        let refusal = channel == .mail ? lines.last { $0.hasPrefix("4") || $0.hasPrefix("5") }.map { shown(String($0), settings) } : nil
+        let last: Substring? = channel == .mail ? lines.last { $0.hasPrefix("4") || $0.hasPrefix("5") } : nil
+        // Microsoft 365 appends its host and the time in brackets. They would make each failure another one.
+        let refusal: String? = last.map { shown(String($0).replacing(#/\ \[[^\]]*\]$/#, with: ""), settings) }
         if end.status == 0, channel == .mail {
             let isPartial =
                 settings.mailTo.count > 1 && lines.prefix { !$0.hasPrefix("354") }.contains { $0.hasPrefix("4") || $0.hasPrefix("55") }
@@ -147,15 +207,15 @@ package struct AlertCourier: Sendable {
             case 7: "connection"
             case 60, 77: "certificate"
             case 35, 64: "tls"
-            case 67: "login"
+            case 67: run.lacksLoginMethod ? "method" : settings.mailClient == nil ? "login" : "token"
             default: "other"
             }
         if fault == "other", let detail = end.status == 0 ? "HTTP status \(answer)" : refusal {
             return AlertDelivery(failure: .alertSendRefused(server: server, channel: channel, detail: detail))
         }
-        let cause = end.errors.split(separator: "\n").first { $0.hasPrefix("curl: (") }?.drop { $0 != ")" }.dropFirst(2) ?? ""
-        // The time in such an error would make each failure another one.
-        let detail = shown(String(cause).replacing(#/\ after [0-9]+ ms/#, with: ""), settings)
+        var detail: String = shown(run.cause, settings)
+        // An answer 50x is about syntax, and could repeat the encoded password.
+        if end.status == 67, let refusal, !refusal.hasPrefix("50") { detail += " (\(refusal))" }
         return AlertDelivery(failure: .alertSendFailed(server: server, channel: channel, detail: detail, fault: fault))
     }
 

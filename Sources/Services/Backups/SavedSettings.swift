@@ -3,12 +3,19 @@ package import PoolStateMachine
 
 /// The settings of a pool in its backup. Nil stands for the value of a new pool. A reader trusts none of the values.
 package struct SavedSettings: Codable, Hashable, Sendable {
+    package struct Client: Codable, Hashable, Sendable {
+        package var tokenURL: String
+        package var id: String
+        package var scope: String
+    }
+
     package struct Alerts: Codable, Hashable, Sendable {
         package var mailTo: [String]
         package var mailFrom: String
         package var mailServer: String
         package var mailUser: String
         package var mailPassword: String
+        package var mailClient: Client?
         package var webhook: String
         package var proxy: String
     }
@@ -69,6 +76,8 @@ package struct SavedSettings: Codable, Hashable, Sendable {
         guard delivery != AlertSettings() else { return }
         alerts = Alerts(
             mailTo: delivery.mailTo, mailFrom: delivery.mailFrom, mailServer: delivery.mailServer, mailUser: delivery.mailUser,
-            mailPassword: delivery.mailPassword, webhook: delivery.webhook, proxy: delivery.proxy)
+            mailPassword: delivery.mailPassword,
+            mailClient: delivery.mailClient.map { Client(tokenURL: $0.tokenURL, id: $0.id, scope: $0.scope) },
+            webhook: delivery.webhook, proxy: delivery.proxy)
     }
 }

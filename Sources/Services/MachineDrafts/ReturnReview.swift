@@ -148,7 +148,7 @@ package struct ReturnReview {
         do { alerts = try AlertSettings().applying(change) } catch { throw APIRefusal(error.refusal) }
         let host = String(decoding: AlertSettings.host(of: alerts.webhook), as: UTF8.self)
         if !alerts.webhook.isEmpty { settings.append(("alerts to a webhook at \(Self.quoted(host))", "webhook \(alerts.webhook)")) }
-        for address in alerts.mailTo + [alerts.mailServer, alerts.proxy] where !address.isEmpty {
+        for address in alerts.mailTo + [alerts.mailServer, alerts.mailClient?.tokenURL ?? "", alerts.proxy] where !address.isEmpty {
             settings.append(("alerts to \(Self.quoted(address))", "alerts \(address)"))
         }
     }

@@ -45,7 +45,9 @@ package struct LostSettings: Sendable {
             guard let alerts = lost(\.alerts) else { return nil }
             let wanted = AlertSettingsChange(
                 mailTo: alerts.mailTo, mailFrom: alerts.mailFrom, mailServer: alerts.mailServer, mailUser: alerts.mailUser,
-                mailPassword: alerts.mailPassword, webhook: alerts.webhook, proxy: alerts.proxy)
+                mailPassword: alerts.mailPassword,
+                mailClient: alerts.mailClient.map { MailClient(tokenURL: $0.tokenURL, id: $0.id, scope: $0.scope) },
+                webhook: alerts.webhook, proxy: alerts.proxy)
             return .alerts(.configure(wanted))
         case .address:
             guard let address = lost(\.address) else { return nil }

@@ -37,7 +37,18 @@ function DeliveryDialog({ settings: present, onClose }) {
   // The changes are relative to the settings as they were when the form opened.
   const [settings] = useState(present);
   const [isPosting, setIsPosting] = useState(settings.hasWebhook);
+  const [usesOAuth, setUsesOAuth] = useState(Boolean(settings.mailClientID));
+  const keepsLogin = Boolean(settings.mailUser) && usesOAuth === Boolean(settings.mailClientID);
   // The pool never shows a secret, so an empty field keeps the stored one.
+  const login = (/** @type {Form} */ form) =>
+    usesOAuth
+      ? {
+        mailTokenURL: ifChanged(form.get("tokenURL").trim(), settings.mailTokenURL ?? ""),
+        mailClientID: ifChanged(form.get("clientID").trim(), settings.mailClientID ?? ""),
+        mailScope: ifChanged(form.get("scope").trim(), settings.mailScope ?? ""),
+        mailClientSecret: form.get("clientSecret") || undefined,
+      }
+      : { mailPassword: form.get("password") || (settings.mailClientID ? "" : undefined) };
   const submit = (/** @type {Form} */ form) =>
     request("PATCH", "/alerts/settings", {
       body: {
@@ -45,9 +56,9 @@ function DeliveryDialog({ settings: present, onClose }) {
         mailFrom: ifChanged(form.get("from").trim(), settings.mailFrom ?? ""),
         mailServer: ifChanged(form.get("server").trim(), settings.mailServer ?? ""),
         mailUser: ifChanged(form.get("user").trim(), settings.mailUser ?? ""),
-        mailPassword: form.get("password") || undefined,
+        ...login(form),
         webhook: isPosting ? form.get("webhook").trim() || undefined : settings.hasWebhook ? "" : undefined,
-        proxy: isPosting ? ifChanged(form.get("proxy").trim(), settings.proxy ?? "") : undefined,
+        proxy: isPosting || usesOAuth ? ifChanged(form.get("proxy").trim(), settings.proxy ?? "") : undefined,
       },
     });
   return html`
@@ -60,14 +71,37 @@ function DeliveryDialog({ settings: present, onClose }) {
         value=${settings.mailServer}
         help="Such as smtp://mail.example.org:587 or smtps://mail.example.org. Leave it empty to use the sendmail of each server."
       />
-      <${Field} label="User" name="user" value=${settings.mailUser} autocomplete="off" help="Leave it empty to send without a login." />
       <${Field}
-        label="Password"
-        name="password"
-        type="password"
-        autocomplete="new-password"
-        help=${settings.mailUser && "Leave it empty to keep the stored password."}
+        label="Login"
+        value=${usesOAuth ? "OAuth" : "Password"}
+        options=${["Password", "OAuth"]}
+        help="Microsoft 365 needs OAuth."
+        onChange=${(/** @type {On<Event, HTMLSelectElement>} */ event) => setUsesOAuth(event.target.value === "OAuth")}
       />
+      <${Field}
+        label="User"
+        name="user"
+        value=${settings.mailUser}
+        autocomplete="off"
+        required=${usesOAuth}
+        help=${usesOAuth ? "The address of the mailbox." : "Leave it empty to send without a login."}
+      />
+      ${!usesOAuth && html`
+        <${Field} label="Password" name="password" type="password" autocomplete="new-password" help=${keepsLogin && "Leave it empty to keep the stored password."} />
+      `}
+      ${usesOAuth && html`
+        <${Field} label="Token URL" name="tokenURL" value=${settings.mailTokenURL} required help="Such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token." />
+        <${Field} label="Client ID" name="clientID" value=${settings.mailClientID} autocomplete="off" required />
+        <${Field}
+          label="Client secret"
+          name="clientSecret"
+          type="password"
+          autocomplete="new-password"
+          required=${!keepsLogin}
+          help=${keepsLogin && "Leave it empty to keep the stored secret."}
+        />
+        <${Field} label="Scope" name="scope" value=${settings.mailScope} help="Optional. By default that of Microsoft 365." />
+      `}
       <${Field}
         label="Webhook"
         value=${isPosting ? "On" : "Off"}
@@ -83,7 +117,9 @@ function DeliveryDialog({ settings: present, onClose }) {
           required=${!settings.hasWebhook}
           help=${settings.hasWebhook ? "Leave it empty to keep the stored URL." : "It gets JSON with a text, as Slack and Mattermost want it."}
         />
-        <${Field} label="Proxy" name="proxy" value=${settings.proxy} help="Optional, such as http://proxy.example.org:3128." />
+      `}
+      ${(isPosting || usesOAuth) && html`
+        <${Field} label="Proxy" name="proxy" value=${settings.proxy} help="Optional, such as http://proxy.example.org:3128. Mail does not pass it." />
       `}
     <//>
   `;
@@ -149,6 +185,9 @@ function DeliveryCard({ channels, view }) {
             ["Sender", settings.mailFrom],
             ["Mail server", settings.mailServer ?? (settings.mailTo.length ? "The sendmail of the sending server" : "")],
             ["User", settings.mailUser],
+            ["Token URL", settings.mailTokenURL],
+            ["Client ID", settings.mailClientID],
+            ["Scope", settings.mailScope],
             ["Proxy", settings.proxy],
           ]}
         />

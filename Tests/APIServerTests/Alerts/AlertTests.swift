@@ -106,6 +106,41 @@ struct AlertTests {
         #expect(try await scene.troubles().contains { $0.code == Message.alertRepositoryLost.code && $0.object?.name == "main" })
     }
 
+    @Test("a secret goes only to the place for which it was given, and a password replaces OAuth")
+    func changesLogin() async throws {
+        let scene = try await Scene()
+        func change(_ body: String) async throws -> Int { try await scene.send("PATCH", "/v1/alerts/settings", body).status }
+        func stored() async -> AlertSettings { await scene.gateway.state.alerts.settings }
+        let client = #""mailTokenURL": "https://issuer/token", "mailClientID": "app-1""#
+        #expect(try await change(Self.settings) == 200)
+
+        for body in ["{\(client)}", #"{"mailClientSecret": "a"}"#, #"{\#(client), "mailPassword": "a"}"#] {
+            #expect(try await change(body) == 400, "\(body)")
+        }
+        #expect(try await change(#"{\#(client), "mailClientSecret": "s3cret-1"}"#) == 200)
+        for body in [
+            #"{"mailTokenURL": "https://other/token"}"#, #"{"mailScope": "other"}"#, #"{"mailServer": "smtps://other"}"#,
+            #"{"mailClientID": ""}"#, #"{"mailClientSecret": ""}"#, #"{"mailClientID": "app 1", "mailClientSecret": "a"}"#,
+            #"{"mailTokenURL": "http://issuer/token", "mailClientSecret": "a"}"#,
+            #"{"mailTokenURL": "https://a:b@issuer/token", "mailClientSecret": "a"}"#,
+        ] {
+            #expect(try await change(body) == 400, "\(body)")
+        }
+        #expect(try await change(#"{"mailClientSecret": "s3cret-2"}"#) == 200)
+        #expect(try await change(#"{"mailTo": ["other@example.org"]}"#) == 200)
+        let shown = try await scene.send("GET", "/v1/alerts/settings")
+
+        #expect(await stored().mailClient == MailClient(tokenURL: "https://issuer/token", id: "app-1", scope: MailClient.standardScope))
+        #expect(await stored().mailPassword == "s3cret-2")
+        #expect(try shown.document(AlertSettingsDocument.self).mailClientID == "app-1" && !shown.text.contains("s3cret"))
+        #expect(try await change(#"{"mailPassword": "b"}"#) == 200)
+        #expect(await stored().mailClient == nil)
+        #expect(try await change(#"{\#(client), "mailClientSecret": "c"}"#) == 200)
+        #expect(try await change(#"{"mailUser": ""}"#) == 200)
+        #expect(await stored().mailClient == nil)
+        #expect(await stored().mailPassword == "")
+    }
+
     @Test("only administrators reach the settings, a refused request stays out of the log, and no answer has a secret")
     func keepsSecrets() async throws {
         let scene = try await Scene()

@@ -416,7 +416,8 @@ struct SpecTests {
         let alerts = try AlertSettings().applying(
             AlertSettingsChange(
                 mailTo: ["a@example.org"], mailFrom: "b@example.org", mailServer: "smtps://mail", mailUser: "b", mailPassword: "secret",
-                webhook: "https://hook/secret", proxy: "http://proxy"))
+                mailClient: MailClient(tokenURL: "https://issuer", id: "c", scope: "d"), webhook: "https://hook/secret",
+                proxy: "http://proxy"))
         let parts = LostSettings.all(of: try stored(SavedSettings(settings, alerts, await view(old))))
 
         var confirmed: [LostSettings.Part] = []

@@ -60,3 +60,37 @@ def test_an_alert_appears_is_sent_and_ends(tab, pool, receivers, tmp_path):
     eventually(lambda: channels("no longer so: The organisation's certificate") == {"mail", "webhook"}, seconds=30)
     expect(page.get_by_role("listitem").filter(has_text="certificate expires in 3 days")).to_contain_text("Resolved")
     screen.check()
+
+
+def test_the_login_changes_between_oauth_and_a_password(tab, pool, receivers):
+    def settings():
+        return json.loads(pool.run("alert", "settings", "-o", "json"))
+
+    def change(values, login=None):
+        page.get_by_role("button", name="Change").click()
+        if login:
+            page.get_by_label("Login", exact=True).select_option(login)
+        for label, value in values.items():
+            page.get_by_label(label, exact=True).fill(value)
+        screen.check()
+        page.get_by_role("button", name="Save").click()
+        expect(page.get_by_role("dialog")).to_have_count(0)
+
+    issuer = f"https://127.0.0.1:{receivers['issuer']}/tenant/oauth2/v2.0/token"
+    screen = tab()
+    page = screen.open("alerts")
+    mail = {"Recipients": "ops@example.org", "Mail server": f"smtp://127.0.0.1:{receivers['microsoft365']}", "User": "ovm@example.org"}
+    change({**mail, "Token URL": issuer, "Client ID": "app-1", "Client secret": "s3cret"}, login="OAuth")
+    expect(page.get_by_role("definition").filter(has_text="app-1")).to_be_visible()
+    # The agents do not trust the certificate of this issuer.
+    page.get_by_role("button", name="Send a test").click()
+    expect(page.get_by_text("got no OAuth token").first).to_be_visible()
+
+    change({"Recipients": "duty@example.org"})
+    expect(page.get_by_role("definition").filter(has_text="duty@example.org")).to_be_visible()
+    pool.run("alert", "set", "--mail-client-id", "app-2", text="s3cret\n")
+    assert (settings()["mailTokenURL"], settings()["mailClientID"]) == (issuer, "app-2")
+    assert "s3cret" not in pool.run("alert", "settings") + page.content()
+
+    change({"Password": "s3cret"}, login="Password")
+    assert "mailClientID" not in settings() and settings()["mailUser"] == "ovm@example.org"

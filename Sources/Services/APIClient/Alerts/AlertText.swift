@@ -77,7 +77,10 @@ package enum AlertText {
         list.add("mail to", settings.mailTo.isEmpty ? ["nobody"] : settings.mailTo)
         list.add("mail from", settings.mailFrom)
         list.add("mail server", settings.mailServer ?? (settings.mailTo.isEmpty ? nil : "the sendmail of the sending server"))
-        list.add("mail user", settings.mailUser.map { "\($0) (the password is hidden)" })
+        list.add("mail user", settings.mailUser.map { settings.mailClientID == nil ? "\($0) (the password is hidden)" : $0 })
+        list.add("mail token URL", settings.mailTokenURL)
+        list.add("mail client ID", settings.mailClientID.map { "\($0) (the secret is hidden)" })
+        list.add("mail scope", settings.mailScope)
         list.add("webhook", settings.hasWebhook ? "set (the URL is hidden)" : "none")
         list.add("proxy", settings.proxy)
         return list

@@ -63,13 +63,33 @@ struct AlertHandlers: Handlers {
     func changeAlertSettings(
         _ request: APIRequest, _ wanted: ChangeAlertSettingsRequest
     ) async throws(APIRefusal) -> Reply<AlertSettingsDocument> {
-        let change = AlertSettingsChange(
+        var change = AlertSettingsChange(
             mailTo: wanted.mailTo, mailFrom: wanted.mailFrom, mailServer: wanted.mailServer, mailUser: wanted.mailUser,
             mailPassword: wanted.mailPassword, webhook: wanted.webhook, proxy: wanted.proxy)
         let present = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in state.alertSettings }.document
+        let client: [String?] = [wanted.mailTokenURL, wanted.mailClientID, wanted.mailScope]
+        let given: [String] = (client + [wanted.mailClientSecret]).compactMap(\.self)
+        // Empty values ask for nothing if the client goes anyway. Otherwise the client without them is checked.
+        let keepsClient: Bool = present.mailClient != nil && wanted.mailPassword == nil && wanted.mailUser != "" && wanted.mailServer != ""
+        if given.contains(where: { !$0.isEmpty || keepsClient }) {
+            guard wanted.mailPassword?.isEmpty != false else {
+                throw APIRefusal(
+                    .badRequest, cause: "The request has both a password and values for OAuth.", remedy: "Choose one kind of login.")
+            }
+            change.mailPassword = wanted.mailClientSecret
+            change.mailClient = Self.client(of: wanted, present.mailClient)
+        }
         do throws(Refused) { _ = try present.applying(change) } catch { throw APIRefusal(error.refusal) }
-        let body = [wanted.mailTo?.joined(separator: ","), wanted.mailFrom, wanted.mailServer, wanted.mailUser, wanted.proxy].description
+        let shown: [String?] = [wanted.mailTo?.joined(separator: ","), wanted.mailFrom, wanted.mailServer, wanted.mailUser, wanted.proxy]
+        let body: String = (shown + client.filter { $0 != nil }).description
         return try await writes.write(.alerts(.configure(change)), for: request, body: Array(body.utf8), Self.settings)
+    }
+
+    private static func client(of wanted: ChangeAlertSettingsRequest, _ present: MailClient?) -> MailClient {
+        let scope: String = wanted.mailScope ?? present?.scope ?? ""
+        return MailClient(
+            tokenURL: wanted.mailTokenURL ?? present?.tokenURL ?? "", id: wanted.mailClientID ?? present?.id ?? "",
+            scope: scope.isEmpty ? MailClient.standardScope : scope)
     }
 
     func testAlerts(_ request: APIRequest) async throws(APIRefusal) -> Reply<AlertTestDocument> {
@@ -84,10 +104,14 @@ struct AlertHandlers: Handlers {
     private static let settings: View<AlertSettingsDocument> = { state, _ throws(APIRefusal) in
         let settings = state.alertSettings
         func set(_ text: String) -> String? { text.isEmpty ? nil : text }
-        return AlertSettingsDocument(
+        var document: AlertSettingsDocument = AlertSettingsDocument(
             mailTo: settings.mailTo, mailFrom: set(settings.mailFrom), mailServer: set(settings.mailServer),
             mailUser: set(settings.mailUser),
             hasWebhook: !settings.webhook.isEmpty, proxy: set(settings.proxy))
+        document.mailTokenURL = settings.mailClient?.tokenURL
+        document.mailClientID = settings.mailClient?.id
+        document.mailScope = settings.mailClient?.scope
+        return document
     }
 
     // MARK: Metrics

@@ -45,6 +45,8 @@ enum OpenAPIExample {
 
     /// The members that exist only in rare cases and would contradict the other members of an example.
     private static let unusual: Set = [
+        "AlertSettings.mailTokenURL", "AlertSettings.mailClientID", "AlertSettings.mailScope", "ChangeAlertSettings.mailTokenURL",
+        "ChangeAlertSettings.mailClientID", "ChangeAlertSettings.mailScope", "ChangeAlertSettings.mailClientSecret",
         "SelfTestRequest.fence", "SelfTestRequest.noBackup", "SelfTest.endedAt", "SelfTestCheck.from", "SelfTestCheck.repository",
         "SelfTestCheck.network", "SelfTestCheck.target", "SelfTestCheck.milliseconds", "SelfTestCheck.writeMicroseconds",
         "SelfTestCheck.mebibytesPerSecond", "SelfTestCheck.code", "SelfTestCheck.cause", "SelfTestCheck.remedy",

@@ -73,8 +73,12 @@ struct AlertCommands: AsyncParsableCommand {
                 Without --mail-server, the pool uses the sendmail of the sending server. A login needs TLS, and a certificate that each \
                 server trusts.
 
+                Microsoft 365 needs OAuth instead of a password. With one of the options for OAuth, the command asks for the client \
+                secret instead of the password. --mail-user is then the mailbox.
+
                   ovm alert set --mail-to ops@example.org --mail-server smtp://mail.example.org
                   ovm alert set --mail-server smtp://mail.example.org:587 --mail-user ovm --mail-password
+                  ovm alert set --mail-client-secret < secret.txt
                   ovm alert set --webhook < url.txt
                 """)
 
@@ -88,9 +92,17 @@ struct AlertCommands: AsyncParsableCommand {
         var mailUser: String?
         @Flag(help: "Ask for the password of the user.")
         var mailPassword = false
+        @Option(name: .customLong("mail-token-url"), help: ArgumentHelp("OAuth: the URL that issues the tokens.", valueName: "url"))
+        var mailTokenURL: String?
+        @Option(name: .customLong("mail-client-id"), help: ArgumentHelp("OAuth: the client ID of the pool.", valueName: "id"))
+        var mailClientID: String?
+        @Option(help: ArgumentHelp("OAuth: the scope of the tokens. Default: that of Microsoft 365.", valueName: "scope"))
+        var mailScope: String?
+        @Flag(help: "OAuth: ask for the client secret.")
+        var mailClientSecret: Bool = false
         @Flag(help: "Ask for the URL of a webhook, such as one of Slack or Mattermost.")
         var webhook = false
-        @Option(help: ArgumentHelp("The HTTP proxy for the webhook: http://HOST[:PORT].", valueName: "url"))
+        @Option(help: ArgumentHelp("The HTTP proxy for the webhook and for OAuth: http://HOST[:PORT].", valueName: "url"))
         var proxy: String?
         /// Catches a secret that somebody has written after its flag. The parser's own error would repeat it.
         @Argument(help: .private)
@@ -98,14 +110,19 @@ struct AlertCommands: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
 
+        private var usesOAuth: Bool { mailClientSecret || mailTokenURL != nil || mailClientID != nil || mailScope != nil }
+
         func validate() throws {
+            guard !usesOAuth || !mailPassword else {
+                throw ValidationError("--mail-password cannot be used with the options for OAuth. Choose one kind of login.")
+            }
             guard misplaced.isEmpty else {
                 throw ValidationError(
                     "The command takes no arguments. Other users could see a password or a URL there. Give only the flag, and the "
                         + "command asks for the value. Put commas between recipients.")
             }
-            guard !mailTo.isEmpty || mailPassword || webhook || [mailFrom, mailServer, mailUser, proxy].contains(where: { $0 != nil })
-            else {
+            let asks: Bool = mailPassword || usesOAuth || webhook
+            guard !mailTo.isEmpty || asks || [mailFrom, mailServer, mailUser, proxy].contains(where: { $0 != nil }) else {
                 throw ValidationError("Name at least one setting, such as --mail-to or --webhook.")
             }
         }
@@ -116,7 +133,12 @@ struct AlertCommands: AsyncParsableCommand {
             }
             var request = ChangeAlertSettingsRequest(
                 mailTo: mailTo.isEmpty ? nil : recipients, mailFrom: mailFrom, mailServer: mailServer, mailUser: mailUser, proxy: proxy)
-            if mailPassword || mailUser?.isEmpty == false {
+            if usesOAuth {
+                request.mailTokenURL = mailTokenURL
+                request.mailClientID = mailClientID
+                request.mailScope = mailScope
+                request.mailClientSecret = try PasswordPrompt.read("Client secret for the mail server: ")
+            } else if mailPassword || mailUser?.isEmpty == false {
                 request.mailPassword = try PasswordPrompt.read("Password for the mail server: ")
             }
             if webhook {
