@@ -12,10 +12,12 @@ struct CommandPath {
     private(set) var words: [String]
     /// The names of the command, such as `vm` and `stop`.
     private(set) var names: [String] = []
+    /// The command that these names lead to.
+    private(set) var command: any ParsableCommand.Type
 
     init(_ arguments: [String], below root: any ParsableCommand.Type) {
         words = arguments
-        var command = root
+        command = root
         for (position, word) in arguments.enumerated() {
             let alias = Self.aliases[word] ?? Self.aliases[(names + [word]).joined(separator: " ")]
             guard let next = command.configuration.subcommands.first(where: { $0._commandName == word || $0._commandName == alias })

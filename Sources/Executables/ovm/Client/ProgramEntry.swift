@@ -14,7 +14,7 @@ extension AsyncParsableCommand {
         let parsed: Result<any ParsableCommand, any Error>
         var isAction = false
         do {
-            let command = try await asyncParseAsRoot(path.words)
+            let command = try await reviewed(path)
             isAction = path.isAction(command)
             parsed = .success(command)
         } catch {
@@ -31,6 +31,24 @@ extension AsyncParsableCommand {
         Glibc.exit(status)
     }
 
+    /// Parses the arguments, and refuses a line of which a part would be dropped.
+    private static func reviewed(_ path: CommandPath) async throws -> any ParsableCommand {
+        let command: any ParsableCommand
+        do {
+            command = try await asyncParseAsRoot(path.words)
+        } catch {
+            guard exitCode(for: error) == .validationFailure, let review = try OptionReview(path),
+                let sentence = review.unknownOption ?? review.replacedOption
+            else { throw error }
+            throw WrongOption(sentence: sentence)
+        }
+        // The review needs the description of all options, so most short lines go without it. --help gives another command.
+        guard path.words.count(where: OptionReview.isOption) > 1, type(of: command) == path.command,
+            let sentence = try OptionReview(path)?.replacedOption
+        else { return command }
+        throw WrongOption(sentence: sentence)
+    }
+
     /// Runs the command, and prints its error.
     private static func exitStatus(of parsed: Result<any ParsableCommand, any Error>, _ path: CommandPath) async -> Int32 {
         do {
@@ -43,6 +61,10 @@ extension AsyncParsableCommand {
             return 0
         } catch let status as ExitCode {
             return status.rawValue
+        } catch let wrong as WrongOption {
+            Console.remark(wrong.sentence)
+            ReportCollector.add(.fault(CommandFault(code: "wrong-usage", wrong.sentence)))
+            return wrongUsage
         } catch {
             let status = exitCode(for: error)
             // The help, the version and a completion arrive as errors.
@@ -80,6 +102,11 @@ extension AsyncParsableCommand {
         }
         return nil
     }
+}
+
+/// A finding of `OptionReview`.
+private struct WrongOption: Error {
+    let sentence: String
 }
 
 /// The scripts for the completion in shells. The parser would make a script twice, once only to find the exit status.
