@@ -83,7 +83,8 @@ struct TextTests {
         "amounts of memory are read in powers of 1,024, and only with a unit",
         arguments: [
             ("512", nil), ("512M", 512), ("64G", 65_536), ("64g", 65_536), ("2T", 2_097_152), ("1GiB", 1_024), ("", nil), ("G", nil),
-            ("-1", nil), ("1.5G", nil), ("1 G", nil), ("1K", nil), ("9223372036854775807G", nil), ("٣", nil),
+            ("-1", nil), ("1.5G", 1_536), ("1 G", 1_024), ("4GB", 4_096), ("512mb", 512), ("1,25T", 1_310_720), ("0.1G", 102),
+            ("1,000G", nil), ("1.G", nil), ("4B", nil), ("1K", nil), ("9223372036854775807G", nil), ("٣", nil),
         ] as [(String, Int?)])
     func readsMemory(text: String, expected: Int?) {
         #expect(QuantityText.mebibytes(text) == expected)

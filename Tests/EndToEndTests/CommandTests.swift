@@ -140,7 +140,7 @@ struct CommandTests {
         let forced = try output("vm set small --memory 40M --force")
         _ = try output("vm stop small")
 
-        #expect(bare.status == 2 && bare.errors.contains("with its unit, such as 512M or 8G"), "\(bare.errors)")
+        #expect(bare.status == 2 && bare.errors.contains("with its unit, such as 512M, 8G or 1.5G"), "\(bare.errors)")
         #expect(refused.isOneSentenceOfEach && refused.errors.contains("ovm vm set small --memory 40M --force"), "\(refused.errors)")
         #expect(forced.contains("40 MiB"), "\(forced)")
     }

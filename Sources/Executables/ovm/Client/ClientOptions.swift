@@ -76,7 +76,7 @@ struct MemoryArgument: Sendable {
 
     init(text: String) throws {
         guard let count = QuantityText.mebibytes(text), count > 0 else {
-            throw ValidationError("Enter a whole number with its unit, such as 512M or 8G.")
+            throw ValidationError("Enter a size with its unit, such as 512M, 8G or 1.5G.")
         }
         mebibytes = count
     }

@@ -2,10 +2,16 @@ package import APIDocuments
 
 /// Amounts in the form that people write and read.
 package enum QuantityText {
-    /// Reads an amount of memory in MiB: a number with `M`, `G` or `T` (powers of 1,024). Nil for anything else. A number without a unit is
-    /// not valid either, because the operator could mean another unit than this program.
+    /// Reads a size in MiB, such as `512M`, `4GB`, `4 GiB` or `1.5G`. All units are powers of 1,024, and a part of a MiB is rounded.
+    /// Nil for anything else, also for a number without a unit: the operator could mean another unit than this program.
     package static func mebibytes(_ text: String) -> Int? {
-        read(text, units: ["M": 1, "MIB": 1, "G": 1_024, "GIB": 1_024, "T": 1_048_576, "TIB": 1_048_576])
+        // At most two decimals: "1,000G" is a thousand in one country, and one in another.
+        guard let found = text.uppercased().wholeMatch(of: #/([0-9]+)(?:[.,]([0-9]{1,2}))? ?([MGT])(?:I?B)?/#) else { return nil }
+        let unit: Int = found.3 == "M" ? 1 : found.3 == "G" ? 1_024 : 1_048_576
+        let decimals: Substring = ((found.2 ?? "") + "00").prefix(2)
+        guard let hundredths = Int(String(found.1) + String(decimals)) else { return nil }
+        let (product, isOverflown) = hundredths.multipliedReportingOverflow(by: unit)
+        return isOverflown ? nil : product / 100 + (product % 100 >= 50 ? 1 : 0)
     }
 
     /// Reads a time in seconds: a number with `s`, `m`, `h` or `d`; a bare number is seconds. Nil for anything else.
