@@ -13,6 +13,12 @@ package struct DomainConfiguration: Hashable, Sendable {
     /// Warnings about accepted parts that an operator should check, in the order of the text.
     package private(set) var warnings: [ConfigurationWarning]
 
+    /// The keys that neither xl, xm nor Oracle's tools know, in the order of the text. They have no effect.
+    package var unknownKeys: [String] { settings.others.map(\.key).filter { KnownKey.named($0) == nil } }
+
+    /// The keys that an unknown one may have been meant to be.
+    package var likelyKeys: Set<String> { Set(assignments.map(\.key)).subtracting(unknownKeys).union(KnownKey.names) }
+
     /// Returns the same configuration with more warnings, for example from a hypervisor. At most ``ConfigurationLimits/warnings`` of them
     /// are listed. The rest are counted.
     ///

@@ -117,6 +117,7 @@ extension NextStartDocument {
             cpu = needs.processorMode.rawValue
             firmware = read.settings.firmware?.rawValue
             os = read.settings.system?.rawValue
+            warnings = read.warnings.isEmpty ? nil : read.warnings.map { ConfigurationWarningDocument($0) }
         } catch {
             return nil
         }

@@ -27,7 +27,7 @@ class Releases(unittest.TestCase):
     def test_warnings_have_one_shape(self):
         for name, document in json.loads(OPENAPI)["components"]["schemas"].items():
             if warnings := document.get("properties", {}).get("warnings"):
-                shape = "ConfigurationWarning" if name in ("Machine", "MachineCreated") else "Finding"
+                shape = "ConfigurationWarning" if name in ("Machine", "MachineCreated", "NextStart") else "Finding"
                 self.assertEqual(warnings["items"], {"$ref": f"#/components/schemas/{shape}"}, name)
 
     def test_each_field_has_a_record(self):

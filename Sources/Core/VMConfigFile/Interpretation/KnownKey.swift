@@ -36,6 +36,9 @@ struct KnownKey: Hashable {
     /// Returns the key with this name. Nil if it is unknown.
     static func named(_ name: String) -> KnownKey? { table[name] }
 
+    /// In no particular order.
+    static var names: [String] { Array(table.keys) }
+
     /// Whether xl does not use a key of this name. It may be a key of xm, or a mistake.
     static func isForeign(_ name: String) -> Bool {
         switch named(name)?.origin {

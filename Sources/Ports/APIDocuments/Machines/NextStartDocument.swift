@@ -13,6 +13,7 @@ package struct NextStartDocument: APIObject {
     package var devices: [String]?
     package var configuration: String
     package var blockedReason: String?
+    package var warnings: [ConfigurationWarningDocument]?
 
     package static let schema = SchemaNotes(
         "NextStart", "The values that a virtual machine will have when its saved change has taken effect.",
@@ -31,6 +32,7 @@ package struct NextStartDocument: APIObject {
             Field("devices", .deviceName, "The PCI and USB devices. Absent if there are none."),
             Field("configuration", "The vm.cfg text."),
             Field("blockedReason", "The reason why a reboot would leave the change saved, such as a full quota. Absent if there is none."),
+            Field("warnings", "The warnings about this vm.cfg, such as an unknown key. Absent if there are none."),
         ])
 
     package init(

@@ -3,6 +3,7 @@ import APIDocuments
 import ArgumentParser
 import FoundationEssentials
 import PoolModel
+import VMConfigFile
 
 /// `ovm vm edit`
 struct VirtualMachineEditCommand: AsyncParsableCommand {
@@ -63,6 +64,11 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 TextEditor.delete(path)
                 return try console.confirm(machine, "The configuration of \(machine.name) is unchanged.")
             }
+            if let complaint = Self.unknownKey(in: text, addedTo: former) {
+                Console.complain(complaint)
+                draft.explain()
+                throw ExitCode(1)
+            }
             var change = ChangeMachineRequest(configuration: text, configurationVersion: draft.version)
             change.atNextStart = atNextStart ? true : nil
             do {
@@ -71,6 +77,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 let result =
                     changed.nextStart == nil ? "has the new configuration" : "gets the new configuration at its next stop or reboot"
                 try console.confirm(changed, "\(changed.name) \(result).")
+                let warnings: [ConfigurationWarningDocument]? = changed.nextStart == nil ? changed.warnings : changed.nextStart?.warnings
+                Console.warn(warnings?.map { "vm.cfg:\($0.line):\($0.column): \($0.message)" })
                 Console.warn(changed.notes?.map(\.whole))
             } catch ClientError.problem(let problem) {
                 guard problem.refusal != PoolRefusalType.changedMeanwhile.rawValue else { throw draft.reportConflict() }
@@ -81,6 +89,23 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 throw error
             }
         }
+    }
+
+    /// The refusal of a key that the edit has added, and that has no effect. The files of other programs keep the keys that they came with.
+    private static func unknownKey(in text: String, addedTo former: String) -> String? {
+        let edited: DomainConfiguration
+        let kept: [String]
+        do {
+            edited = try DomainConfigurationText.parse(text, file: "vm.cfg")
+            kept = try DomainConfigurationText.parse(former, file: "vm.cfg").unknownKeys
+        } catch {
+            // The pool reports an error of the syntax.
+            return nil
+        }
+        guard let key = edited.unknownKeys.first(where: { !kept.contains($0) }) else { return nil }
+        let hint: String = NearestName.find(key, among: edited.likelyKeys).map { "Did you mean `\($0)`? " } ?? ""
+        return TextTable.printable(
+            "The key `\(key)` is unknown, so your edits were not applied. \(hint)Correct the key, or begin its line with #.")
     }
 }
 
