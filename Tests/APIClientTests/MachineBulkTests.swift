@@ -14,25 +14,29 @@ struct MachineBulkTests {
         #expect(MachineSelector(names: ["web01"]).only == "web01")
         #expect(MachineSelector(names: ["web*"]).only == nil)
         #expect(MachineSelector(names: ["web01"], tags: ["a"]).only == nil)
-        #expect(MachineSelector(names: ["a", "b"]).only == nil && MachineSelector(names: [], isAll: true).only == nil)
+        #expect(MachineSelector(names: ["a", "b"]).only == nil && MachineSelector().only == nil)
     }
 
-    @Test("plain names are not looked up; each pattern is one request, and further tags reduce the result")
+    @Test("plain names are not looked up; one request has all conditions, and many names take several")
     func resolves() async throws {
         try await withClient { request, _ in
             switch request.path {
-            case "/v1/vms?name=web%2A&tag=role%3Dweb": .answer(status: 200, body: Self.list(["web02", "web01"]))
-            case "/v1/vms?name=db01&tag=role%3Dweb": .answer(status: 200, body: Self.list(["db01"]))
-            case "/v1/vms?tag=night": .answer(status: 200, body: Self.list(["db01", "web02", "x"]))
-            case "/v1/vms?name=%2A": .answer(status: 200, body: Self.list(["x"]))
+            case "/v1/vms?name=web%2A&name=db01&tag=role%3Dweb&tag=night": .answer(status: 200, body: Self.list(["db01", "web02"]))
+            case "/v1/vms?" + String(repeating: "name=w%2A&", count: 16) + "server=a": .answer(status: 200, body: Self.list(["w", "x"]))
+            case "/v1/vms?name=%2A&server=a": .answer(status: 200, body: Self.list(["v", "w"]))
+            case "/v1/vms": .answer(status: 200, body: Self.list(["x"]))
             default: .answer(status: 404, body: "{}")
             }
         } claim: { client, server in
             let plain = try await MachineSelector(names: ["b", "a", "b"]).resolve(client)
             let asked = server.heard.count
             let several = try await MachineSelector(names: ["web*", "db01"], tags: ["role=web", "night"]).resolve(client)
-            let all = try await MachineSelector(names: [], isAll: true).resolve(client)
+            let all = try await MachineSelector().resolve(client)
+            var long = MachineSelector(names: Array(repeating: "w*", count: 16) + ["*"])
+            long.servers = ["a"]
+            let many = try await long.resolve(client)
 
+            #expect(many == ["v", "w", "x"])
             #expect(plain == ["a", "b"] && asked == 0)
             #expect(several == ["db01", "web02"])
             #expect(all == ["x"])

@@ -127,7 +127,10 @@ package struct APIOperation: Sendable {
     /// Returns the percent-encoded path and query of a request.
     ///
     /// - Precondition: `values` has one value for each parameter of the pattern, and `query` has only names that the operation declares.
-    package func target(_ values: [String], query given: APIQuery = [:]) -> String {
+    package func target(_ values: [String], query given: APIQuery = [:]) -> String { target(values, pairs: Array(given)) }
+
+    /// The same for a query that can have a name several times.
+    package func target(_ values: [String], pairs given: [(key: String, value: String?)]) -> String {
         var rest = values[...]
         var target = ""
         for part in pattern.utf8.split(separator: UInt8(ascii: "/")).map(Substring.init) {
@@ -156,8 +159,14 @@ package struct APIParameter: Sendable {
     package let form: ValueForm
     package let meaning: String
     package let isRequired: Bool
+    /// Whether a query may have it several times. The server refuses the repetition of any other parameter.
+    package let isRepeatable: Bool
 
-    package init(_ name: String, _ form: ValueForm, _ meaning: String, isRequired: Bool = false) {
+    /// The greatest number of values of one parameter.
+    package static let mostValues: Int = 32
+
+    package init(_ name: String, _ form: ValueForm, _ meaning: String, isRequired: Bool = false, isRepeatable: Bool = false) {
+        self.isRepeatable = isRepeatable
         self.name = name
         self.form = form
         self.meaning = meaning

@@ -45,6 +45,18 @@ struct SelectionTests {
         #expect(try await names("server=beta") == [])
         #expect(try await names("server=alpha&tag=role%3Ddb") == [])
         #expect(try await names("name=*&limit=1&after=db01") == ["web01"])
+        _ = try await scene.send("PUT", "/v1/vms/db01/tags/wave", "\"1\"")
+        _ = try await scene.send("PUT", "/v1/vms/web01/tags/wave", "\"1\"")
+        #expect(try await names("tag=role&tag=wave") == ["db01"])
+        #expect(try await names("tag=wave&tag=role") == ["db01"])
+        #expect(try await names("name=db01&name=*2&name=db*") == ["db01", "web02"])
+        #expect(try await names("status=Initializing&status=PoweredOff&name=web*") == ["web01", "web02"])
+        #expect(try await names("server=alpha&server=beta&server=alpha") == ["web02"])
+        let tooMany = String(repeating: "name=a&", count: APIParameter.mostValues + 1)
+        for bad in ["limit=1&limit=2", "tag=role&tag=", tooMany] {
+            #expect(try await scene.send("GET", "/v1/vms?\(bad)").status == 400, "\(bad)")
+        }
+        #expect(try await scene.send("GET", "/v1/vms?server=alpha&server=gamma").problem?.kind == .notFound)
         for bad in ["tag=", "tag=%20", "status=running", "server=%20"] {
             #expect(try await scene.send("GET", "/v1/vms?\(bad)").status == 400, "\(bad)")
         }

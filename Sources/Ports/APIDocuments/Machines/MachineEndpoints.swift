@@ -3,16 +3,18 @@ extension API {
         Endpoint(
             .get, "/v1/vms", for: .viewer, "All virtual machines, or a selection.",
             """
-            Ordered by name, without their vm.cfg. A machine must match all given values of `name`, `tag`, `status`, `server` and \
-            `address`. The command line selects machines by the same patterns and tags.
+            Ordered by name, without their vm.cfg. A machine must match each given parameter. `name`, `tag`, `status`, `server` and \
+            `address` can be repeated, up to \(APIParameter.mostValues) times. A machine must then have all the tags, and one value of \
+            each other parameter. The command line selects machines in the same way.
             """,
             kind: .list(by: .machineName),
             query: [
-                APIParameter("name", .printable, "only names that match this pattern: * matches any characters, ? matches one"),
-                APIParameter("tag", .selectingTag, "only those with this tag: KEY, or KEY=VALUE"),
-                APIParameter("status", .machineStatus, "only those in this status"),
-                APIParameter("server", .serverName, "only those on the server with this name"),
-                APIParameter("address", .anyAddress, "only those with this IP address or MAC address"),
+                APIParameter(
+                    "name", .printable, "only names that match this pattern: * matches any characters, ? matches one", isRepeatable: true),
+                APIParameter("tag", .selectingTag, "only those with this tag: KEY, or KEY=VALUE", isRepeatable: true),
+                APIParameter("status", .machineStatus, "only those in this status", isRepeatable: true),
+                APIParameter("server", .serverName, "only those on the server with this name", isRepeatable: true),
+                APIParameter("address", .anyAddress, "only those with this IP address or MAC address", isRepeatable: true),
             ], problems: [.notFound])
     }
 

@@ -1,34 +1,64 @@
-import APIDocuments
+package import APIDocuments
 
-/// The virtual machines that a command applies to: by name, by pattern, by tag, or all.
+/// The virtual machines that a command lists or changes. The pool evaluates it, so it means the same for all commands and for the API.
+///
+/// A machine must have all the tags, and one value of each other list that is not empty.
 package struct MachineSelector: Hashable, Sendable {
-    /// Names and patterns. If there are none, only the tags select.
-    package let names: [String]
-    /// Tags as `KEY` or `KEY=VALUE`. A virtual machine must have all of them.
-    package let tags: [String]
-    /// Whether all virtual machines of the pool are selected.
-    package let isAll: Bool
+    /// Names and patterns.
+    package var names: [String]
+    /// As `KEY` or `KEY=VALUE`.
+    package var tags: [String]
+    package var statuses: [String] = []
+    package var servers: [String] = []
+    /// IP addresses and MAC addresses.
+    package var addresses: [String] = []
 
-    package init(names: [String], tags: [String] = [], isAll: Bool = false) {
+    package init(names: [String] = [], tags: [String] = []) {
         self.names = names
         self.tags = tags
-        self.isAll = isAll
     }
 
-    /// The single name, if the selection cannot include other virtual machines; otherwise nil.
-    package var only: String? { names.count == 1 && tags.isEmpty && !NamePattern(names[0]).isWild ? names[0] : nil }
+    /// Whether it asks for more than a name.
+    package var hasConditions: Bool { self != MachineSelector(names: names) }
 
-    /// Returns the names of the selected virtual machines, sorted and without duplicates. A plain name is not looked up, unless there is a
-    /// tag.
+    /// The single name, if the selection cannot include other virtual machines; otherwise nil.
+    package var only: String? { names.count == 1 && isPlain ? names[0] : nil }
+
+    private var isPlain: Bool { !names.isEmpty && !hasConditions && !names.contains { NamePattern($0).isWild } }
+
+    /// Returns the names of the selected virtual machines, sorted and without duplicates. Plain names without a condition are not looked
+    /// up.
     package func resolve(_ client: PoolClient) async throws(ClientError) -> [String] {
-        if tags.isEmpty, !isAll, !names.contains(where: { NamePattern($0).isWild }) { return Array(Set(names)).sorted() }
-        var found: Set<String> = []
-        for pattern in names.isEmpty ? ["*"] : names {
-            found.formUnion(try await client.machines(name: pattern, tag: tags.first).elements.map(\.name))
+        guard !isPlain else { return Set(names).sorted() }
+        return try await machines(client).elements.map(\.name)
+    }
+
+    /// Returns the selected virtual machines, sorted by name.
+    package func machines(_ client: PoolClient) async throws(ClientError) -> Page<MachineDocument> {
+        var found: [String: MachineDocument] = [:]
+        var rest: ArraySlice<String> = names[...]
+        repeat {
+            var list: Page<MachineDocument> = try await client.send(API.listMachines.operation, to: path(rest)).document
+            try await client.follow(&list, API.listMachines, path(rest))
+            for machine in list.elements { found[machine.name] = machine }
+            rest = rest.dropFirst(Self.namesOfRequest)
+        } while !rest.isEmpty
+        return Page(found.values.sorted { $0.name < $1.name })
+    }
+
+    /// So many of the longest names fit into a path, beside the conditions.
+    private static let namesOfRequest: Int = 16
+
+    /// The request for the first of these names.
+    private func path(_ names: ArraySlice<String>) -> String {
+        let lists: [(key: String, values: [String])] = [
+            ("name", Array(names.prefix(Self.namesOfRequest))), ("tag", tags), ("status", statuses), ("server", servers),
+            ("address", addresses),
+        ]
+        var pairs: [(key: String, value: String?)] = []
+        for (key, values) in lists {
+            for value in values { pairs.append((key: key, value: value)) }
         }
-        for tag in tags.dropFirst() {
-            found.formIntersection(try await client.machines(name: nil, tag: tag).elements.map(\.name))
-        }
-        return found.sorted()
+        return API.listMachines.operation.target([], pairs: pairs)
     }
 }

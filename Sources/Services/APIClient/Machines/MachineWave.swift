@@ -35,6 +35,6 @@ package struct MachineWave: Hashable, Sendable {
 
 extension PoolClient {
     package func waves(of names: [String], _ direction: MachineWave.Direction, waits: Bool) async throws(ClientError) -> [MachineWave] {
-        MachineWave.waves(of: names, among: try await machines(name: nil, tag: nil).elements, direction, waits: waits)
+        MachineWave.waves(of: names, among: try await machines().elements, direction, waits: waits)
     }
 }

@@ -5,13 +5,6 @@ extension PoolClient {
     /// All virtual machines, by name.
     package func machines() async throws(ClientError) -> Page<MachineDocument> { try await readAll(API.listMachines) }
 
-    /// The virtual machines that match all filters, by name: name pattern, tag (`KEY` or `KEY=VALUE`), status and server. Nil means any.
-    package func machines(
-        name: String?, tag: String?, status: String? = nil, server: String? = nil, address: String? = nil
-    ) async throws(ClientError) -> Page<MachineDocument> {
-        try await readAll(API.listMachines, query: ["name": name, "tag": tag, "status": status, "server": server, "address": address])
-    }
-
     /// A virtual machine with its configuration.
     package func machine(_ name: String) async throws(ClientError) -> MachineDocument { try await call(API.showMachine, name) }
 

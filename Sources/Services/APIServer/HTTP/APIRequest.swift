@@ -12,17 +12,19 @@ package struct APIRequest: Sendable {
         let method: String
         let path: String
         let query: [String: String]
+        let repetitions: [String: [String]]
         let credential: ShownCredential
         let address: ClientAddress
         let host: String
 
         init(
-            _ method: String, _ path: String, _ query: [String: String], _ credential: ShownCredential, _ address: ClientAddress,
-            _ host: String
+            _ method: String, _ path: String, _ query: [String: String], _ repetitions: [String: [String]],
+            _ credential: ShownCredential, _ address: ClientAddress, _ host: String
         ) {
             self.method = method
             self.path = path
             self.query = query
+            self.repetitions = repetitions
             self.credential = credential
             self.address = address
             self.host = host
@@ -32,6 +34,7 @@ package struct APIRequest: Sendable {
             method = head.method
             path = head.path
             query = head.query
+            repetitions = head.repetitions
             self.credential = credential
             address = head.address
             host = head.host
@@ -43,8 +46,10 @@ package struct APIRequest: Sendable {
     package var method: String { head.method }
     /// The path as it was sent, without the query.
     package var path: String { head.path }
-    /// The decoded query. Each name occurs once.
+    /// The decoded query. The router refuses a second value, unless the parameter is repeatable.
     package var query: [String: String] { head.query }
+    /// The values of the query after the first one of their name.
+    var repetitions: [String: [String]] { head.repetitions }
     package private(set) var headers: NamedTexts
     package var credential: ShownCredential { head.credential }
     /// The client's address, under which its costs are counted.
@@ -99,11 +104,15 @@ package struct APIRequest: Sendable {
         guard APIJSON.hasFewMarks(target) else { throw .badValue("path", "", expected: "percent-encoded UTF-8") }
         let mark = target.utf8.firstIndex(of: UInt8(ascii: "?"))
         let query = try mark.map { (mark) throws(APIRefusal) in try PercentText.query(target[target.utf8.index(after: mark)...]) }
-        head = Head(method, mark.map { String(target[..<$0]) } ?? target, query ?? [:], credential, address, host ?? address.description)
+        let path: String = mark.map { String(target[..<$0]) } ?? target
+        head = Head(method, path, query?.first ?? [:], query?.further ?? [:], credential, address, host ?? address.description)
         self.headers = headers
         collectBody = body
         self.passBody = passBody
     }
+
+    /// All values of a repeatable parameter of the query.
+    func values(of name: String) -> [String] { query[name].map { [$0] + (repetitions[name] ?? []) } ?? [] }
 
     /// Returns the same request with another credential.
     func with(credential: ShownCredential) -> APIRequest {

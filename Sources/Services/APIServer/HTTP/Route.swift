@@ -198,6 +198,13 @@ struct RouteTable: Sendable {
         for name in request.query.keys.sorted() where !route.query.contains(name) {
             throw Self.unknownName(name, route.method, route.pattern, known: route.query)
         }
+        for (name, further) in request.repetitions.sorted(by: { $0.key < $1.key }) {
+            guard route.declaration.query.contains(where: { $0.name == name && $0.isRepeatable }) else {
+                throw APIRefusal(
+                    .badRequest, cause: "The query has the parameter \(APIRefusal.shown(name)) twice.", remedy: "Send this parameter once.")
+            }
+            try RequestValues.check(further.count + 1, "A query can have", 0...APIParameter.mostValues, "values of `\(name)`")
+        }
     }
 
     static func unknownName(_ name: String, _ method: String, _ pattern: String, known: [String]) -> APIRefusal {

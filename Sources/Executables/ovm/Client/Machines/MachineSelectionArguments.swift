@@ -1,43 +1,102 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
+import PoolModel
 
-/// The virtual machines that a command applies to: by name, by pattern, by tag.
-struct MachineSelectionArguments: ParsableArguments {
+/// The conditions of each command that lists or selects virtual machines.
+struct MachineConditions: ParsableArguments {
+    @Option(
+        name: .customLong("tag"),
+        help: ArgumentHelp("Only virtual machines with this tag. If repeated, with all these tags.", valueName: "key[=value]"))
+    var tags: [String] = []
+    @Option(
+        help: ArgumentHelp("Only virtual machines with one of these statuses, such as running or PoweredOff.", valueName: "status,status"),
+        completion: .list(MachineStatus.allCases.map(\.rawValue)))
+    var status: [String] = []
+    @Option(help: ArgumentHelp("Only virtual machines on one of these servers.", valueName: "server,server"), completion: .serverNames)
+    var server: [String] = []
+    @Option(help: ArgumentHelp("Only virtual machines with one of these IP addresses or MAC addresses.", valueName: "address,address"))
+    var address: [String] = []
+
+    func selector(names: [String]) -> MachineSelector {
+        var selector: MachineSelector = MachineSelector(names: names, tags: tags)
+        selector.statuses = Self.values(status).map { word in
+            let letters: String = word.lowercased().filter { !" -_".contains($0) }
+            return MachineStatus.allCases.first { $0.rawValue.lowercased() == letters }?.rawValue ?? word
+        }
+        selector.servers = Self.values(server)
+        selector.addresses = Self.values(address)
+        return selector
+    }
+
+    /// An empty value stays, so that the pool refuses it. `--server "$UNSET"` must not select the machines of all servers.
+    private static func values(_ words: [String]) -> [String] {
+        words.flatMap { $0.split(separator: ",", omittingEmptySubsequences: false) }.map { String($0.trimmingPrefix(" ")) }
+    }
+}
+
+/// The arguments of a command that changes a selection of virtual machines.
+protocol MachineSelecting {
+    var selector: MachineSelector { get }
+    var dryRun: Bool { get }
+}
+
+extension MachineSelecting {
+    /// The name if the command changes one named machine. The errors of the command then have this name in the report for programs.
+    func single() -> String? {
+        guard !dryRun, let only = selector.only else { return nil }
+        ReportCollector.add(.object(only))
+        return only
+    }
+
+    /// Returns the names of the virtual machines to change.
+    ///
+    /// - Throws: `ExitCode.success` after a dry run has shown them.
+    func chosen(_ client: PoolClient, _ console: Console, _ deed: BulkConfirmation) async throws -> [String] {
+        let names: [String] = try await selector.some(client)
+        guard dryRun else { return names }
+        let list: Page<MachineDocument> = try await selector.machines(client)
+        if ReportCollector.takesResults {
+            for machine in list.elements { try ReportCollector.add(result: machine) }
+        } else {
+            try console.show(list) { MachineText.table(of: list.elements) }
+        }
+        throw deed.endOfDryRun(list.elements.map(\.name))
+    }
+}
+
+/// The virtual machines that a command applies to: by name, by pattern, by conditions, or all.
+struct MachineSelectionArguments: ParsableArguments, MachineSelecting {
     @Argument(help: "Names of virtual machines, or quoted patterns such as 'web*'.", completion: .machineNames)
     var names: [String] = []
-    @Option(name: .customLong("tag"), help: ArgumentHelp("Only virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
-    var tags: [String] = []
+    @OptionGroup var conditions: MachineConditions
     @Flag(help: "All virtual machines of the pool. On a terminal, the command asks first.")
     var all = false
 
     @Flag(help: "Do not ask for confirmation.")
     var yes = false
+    @Flag(help: "Show the selected virtual machines, and change nothing.")
+    var dryRun = false
 
     func validate() throws {
-        guard !names.isEmpty || !tags.isEmpty || all else {
-            throw ValidationError("Enter the names of virtual machines, or use --tag or --all.")
+        guard !names.isEmpty || selector.hasConditions || all else {
+            throw ValidationError("Enter the names of virtual machines, or use --tag, --status, --server, --address or --all.")
         }
         guard names.isEmpty || !all else { throw ValidationError("Use either names or --all, not both.") }
     }
 
-    var selector: MachineSelector { MachineSelector(names: names, tags: tags, isAll: all) }
+    var selector: MachineSelector { conditions.selector(names: names) }
 
     /// Returns the names of the selected virtual machines, after the confirmation that they need.
-    func confirmed(_ client: PoolClient, _ deed: BulkConfirmation) async throws -> [String] {
-        let found = try await selector.some(client)
-        if !yes { try deed.check(found, isAll: all) }
+    func confirmed(_ client: PoolClient, _ console: Console, _ deed: BulkConfirmation) async throws -> [String] {
+        let found: [String] = try await chosen(client, console, deed)
+        // A status or a server alone selects about as much as --all does.
+        if !yes { try deed.check(found, isAll: all || names.isEmpty && conditions.tags.isEmpty && conditions.address.isEmpty) }
         return found
     }
 }
 
 extension MachineSelector {
-    /// Returns `only`. The errors of the command then have this name in the report for programs.
-    func single() -> String? {
-        if let only { ReportCollector.add(.object(only)) }
-        return only
-    }
-
     /// Returns the names of the selected virtual machines.
     ///
     /// - Throws: an error if there are none, or if one of the names or patterns finds nothing.
@@ -45,7 +104,7 @@ extension MachineSelector {
         for name in names {
             if !NamePattern(name).isWild {
                 _ = try await client.machine(name)
-            } else if names.count > 1, try await client.machines(name: name, tag: nil).elements.isEmpty {
+            } else if names.count > 1, try await MachineSelector(names: [name]).resolve(client).isEmpty {
                 throw ClientError.badRequest(cause: "No virtual machine matches '\(name)'. List the machines with `ovm vm ls`.")
             }
         }
@@ -70,11 +129,21 @@ struct BulkConfirmation {
     /// - Throws: `ExitCode(1)` without the confirmation. The names are then on standard error.
     func check(_ names: [String], isAll: Bool) throws {
         guard names.count >= requiredFrom || (isAll && Console.canAsk) else { return }
-        let shown = names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
-        let deed = TextTable.printable("This would \(verb) \(QuantityText.count(names.count, noun))\(mode): \(shown).")
+        let deed: String = sentence(about: names)
         guard Console.answer(to: "\(deed) To continue, type yes: ") != "yes" else { return }
         Console.complain(Console.canAsk ? "Nothing was changed, because you have not confirmed." : "\(deed) Confirm with --yes.")
         throw ExitCode(1)
+    }
+
+    /// Prints the effect that the command would have, and returns the status that ends the command.
+    func endOfDryRun(_ names: [String]) -> ExitCode {
+        Console.note("\(sentence(about: names)) Nothing was changed.\n")
+        return .success
+    }
+
+    private func sentence(about names: [String]) -> String {
+        let shown = names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
+        return TextTable.printable("This would \(verb) \(QuantityText.count(names.count, noun))\(mode): \(shown).")
     }
 }
 

@@ -121,8 +121,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         request.newGenerationID = newGenerationID ? true : nil
         let (change, isAwaited) = (request, !wait.noWait)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.single() else {
-                let names = try await selection.confirmed(client, BulkConfirmation(verb: "change"))
+            guard let name = selection.single() else {
+                let names = try await selection.confirmed(client, console, BulkConfirmation(verb: "change"))
                 let line = { (machine: MachineDocument) in MachineText.changes(by: change, of: machine) }
                 return try await MachineBulk.show(names, console, isAwaited: isAwaited, line: line) { name throws(ClientError) in
                     let changed = try await send(change, for: name, client)
@@ -162,8 +162,8 @@ extension VirtualMachineSetCommand {
     private func assign() async throws {
         let request = AssignMachineRequest(owner: owner, group: group)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.single() else {
-                let names = try await selection.confirmed(client, BulkConfirmation(verb: "change"))
+            guard let name = selection.single() else {
+                let names = try await selection.confirmed(client, console, BulkConfirmation(verb: "change"))
                 return try await MachineBulk.show(names, console, line: MachineText.belonging) { name throws(ClientError) in
                     try await client.assignMachine(name, request)
                 }

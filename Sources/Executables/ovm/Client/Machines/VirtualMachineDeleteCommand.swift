@@ -11,10 +11,11 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
             too. A disk is always kept if it was only attached, or if another virtual machine or a template uses it. \
             A virtual machine with snapshots needs --disks, which deletes its snapshots too.
 
-            You must confirm or add --yes if you name several virtual machines, or if you use a pattern, --tag or --all.
+            You must confirm or add --yes, unless you name one virtual machine without a pattern or a condition such as --tag.
 
               ovm vm delete web01
               ovm vm delete web01 --disks
+              ovm vm delete 'test-*' --dry-run
               ovm vm delete 'test-*' --disks --yes
             """)
 
@@ -26,7 +27,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.single() else { return try await deleteMany(client, console) }
+            guard let name = selection.single() else { return try await deleteMany(client, console) }
             let machine = ReportCollector.takesResults ? try await client.machine(name) : nil
             func confirm(_ done: DoneDocument, _ sentence: String) throws {
                 if let machine { try console.confirm(machine, sentence) } else { try console.confirm(done, sentence) }
@@ -45,7 +46,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
 
     private func deleteMany(_ client: PoolClient, _ console: Console) async throws {
         let deed = BulkConfirmation(verb: "delete", mode: withDisks ? " with their disks" : "", requiredFrom: 1)
-        let names = try await selection.confirmed(client, deed)
+        let names = try await selection.confirmed(client, console, deed)
         let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) was deleted.") + "\n" }
         try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
             // The virtual machine is read first, because after the deletion there is nothing left to print.

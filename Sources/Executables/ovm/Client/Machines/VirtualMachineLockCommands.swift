@@ -45,8 +45,8 @@ private enum LockRun {
         isOn: Bool, _ options: ClientOptions, _ reason: ReasonOption, _ selection: MachineSelectionArguments
     ) async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.single() else {
-                let names = try await selection.confirmed(client, BulkConfirmation(verb: isOn ? "lock" : "unlock"))
+            guard let name = selection.single() else {
+                let names = try await selection.confirmed(client, console, BulkConfirmation(verb: isOn ? "lock" : "unlock"))
                 return try await MachineBulk.show(names, console) { name throws(ClientError) in
                     try await client.changeLock(name, isOn: isOn)
                 }

@@ -12,9 +12,11 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
               ovm vm migrate web01 bravo      # the same as --to bravo
               ovm vm migrate web01 --to bravo --bandwidth 100
               ovm vm migrate web01 --to bravo --repository bravo-ssd
-              ovm vm migrate $(ovm vm ls --server alpha --status Running -o name)
+              ovm vm migrate --server alpha --status Running
 
             The last example migrates all running virtual machines of the server alpha.
+
+            --dry-run checks each selected machine by itself, and exits with status 1 if one of them cannot migrate.
 
             A virtual machine normally keeps running while it migrates. However, some types of guest do not support live migration. \
             For these types, the command warns you and pauses the guest during the migration. \
@@ -40,10 +42,9 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     var repository: String?
     @Option(help: ArgumentHelp("The maximum bandwidth in MiB/s, 1 to 100000 (default: no limit).", valueName: "mib"))
     var bandwidth: Int?
-    @Flag(help: "Only check whether the migration is possible. Exit with status 1 if it is not.") var dryRun = false
 
     func run() async throws {
-        if dryRun { return try await showCheck() }
+        if selection.dryRun { return try await showCheck() }
         try await ClientSession.runWatchingProtection(options.client, reason: reason.reason) { client, console in
             let order = try await order(client)
             let to = order.server
@@ -57,7 +58,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
     /// Takes the last name as the target if it names a server and no machine, as `xl migrate` does.
     private func order(_ client: PoolClient) async throws -> (machines: MachineSelectionArguments, server: String?) {
-        guard to == nil, selection.names.count > 1 || !selection.tags.isEmpty, let last = selection.names.last else {
+        guard to == nil, selection.names.count > 1 || selection.selector.hasConditions, let last = selection.names.last else {
             return (selection, to)
         }
         let servers = try await serverNames(client)
@@ -65,7 +66,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
             if !servers.isEmpty, !NamePattern(last).isWild { try await requireMachine(last, orOneOf: servers, client) }
             return (selection, to)
         }
-        guard try await client.machines(name: last, tag: nil).elements.isEmpty else {
+        guard try await MachineSelector(names: [last]).machines(client).elements.isEmpty else {
             throw ClientError.badRequest(
                 cause: "\(last) is the name of a server and of a virtual machine. Name the target server with --to.")
         }
@@ -96,12 +97,23 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
         try await ClientSession.read(options) { client, console in
             let order = try await order(client)
             let names = try await order.machines.selector.some(client)
-            guard let name = names.first, names.count == 1 else {
-                throw ValidationError("--dry-run needs exactly one virtual machine, but \(names.count) are selected.")
+            var checks: [MigrationCheckDocument] = []
+            var isPossible: Bool = true
+            for name in names {
+                do throws(ClientError) {
+                    checks.append(try await client.checkMigration(of: name, to: order.server, repository: repository))
+                } catch {
+                    guard names.count > 1, case .problem = error else { throw error }
+                    Console.remark("\(name): \(error.message)")
+                    ReportCollector.add(.fault(CommandFault(error, object: name)))
+                    isPossible = false
+                }
             }
-            let found = try await client.checkMigration(of: name, to: order.server, repository: repository)
-            try console.show(found) { ExplanationText.text(of: found) }
-            if found.chosen == nil || found.blockedReason != nil { throw ExitCode(1) }
+            for found in checks {
+                try console.show(found) { ExplanationText.text(of: found) }
+                if found.chosen == nil || found.blockedReason != nil { isPossible = false }
+            }
+            if !isPossible { throw ExitCode(1) }
         }
     }
 }

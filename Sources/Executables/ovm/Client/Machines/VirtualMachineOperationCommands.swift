@@ -169,8 +169,8 @@ struct MachineOperationRun {
     ) async throws {
         let isAwaited = !wait.noWait
         let goal = goal
-        guard let name = selection.selector.single() else {
-            let names = try await selection.confirmed(client, confirmation)
+        guard let name = selection.single() else {
+            let names = try await selection.confirmed(client, console, confirmation)
             let waves: [MachineWave]? = goal == .poweredOff ? try await client.waves(of: names, .down, waits: isAwaited) : nil
             return try await MachineBulk.show(names, in: waves, console, isAwaited: isAwaited) { name throws(ClientError) in
                 try await MachineBulk.run(name, towards: goal, client) { name throws(ClientError) in

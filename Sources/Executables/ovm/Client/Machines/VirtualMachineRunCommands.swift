@@ -32,8 +32,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
     func run() async throws {
         let isAwaited = !wait.noWait
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            if let name = selection.selector.single() { return try await start(name, client, console) }
-            let names = try await selection.confirmed(client, BulkConfirmation(verb: "start"))
+            if let name = selection.single() { return try await start(name, client, console) }
+            let names = try await selection.confirmed(client, console, BulkConfirmation(verb: "start"))
             let waves: [MachineWave] = try await client.waves(of: names, .up, waits: isAwaited)
             try await MachineBulk.show(names, in: waves, console, isAwaited: isAwaited) { name throws(ClientError) in
                 try await MachineBulk.run(name, towards: .running, client) { name throws(ClientError) in
@@ -91,8 +91,8 @@ struct VirtualMachineResetStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            guard let name = selection.selector.single() else {
-                let names = try await selection.confirmed(client, BulkConfirmation(verb: "reset the status of"))
+            guard let name = selection.single() else {
+                let names = try await selection.confirmed(client, console, BulkConfirmation(verb: "reset the status of"))
                 return try await MachineBulk.show(names, console) { name throws(ClientError) in
                     try await client.resetMachineStatus(name)
                 }

@@ -16,35 +16,23 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
               ovm vm ls
               ovm vm ls -o wide
               ovm vm ls 'web*' --tag team=night --status Running --server alpha
+              ovm vm ls --tag env=test --tag wave=1 --server alpha,bravo
               ovm vm ls --address 10.0.20.50
               ovm vm ls --watch
             """)
 
     @OptionGroup var options: ReadingOptions
     @OptionGroup var watch: WatchOption
-    @Argument(help: "Only names that match this quoted pattern, such as 'web*'.", completion: .machineNames)
-    var pattern: String?
-    @Option(help: ArgumentHelp("Only virtual machines with this tag.", valueName: "key[=value]"))
-    var tag: String?
-    @Option(
-        help: ArgumentHelp("Only virtual machines with this status, such as running or PoweredOff.", valueName: "status"),
-        completion: .list(MachineStatus.allCases.map(\.rawValue)))
-    var status: String?
-    @Option(help: ArgumentHelp("Only virtual machines on this server.", valueName: "server"), completion: .serverNames)
-    var server: String?
-    @Option(help: ArgumentHelp("Only virtual machines with this IP address or MAC address.", valueName: "address"))
-    var address: String?
+    @Argument(help: "Only names that match one of these quoted patterns, such as 'web*'.", completion: .machineNames)
+    var patterns: [String] = []
+    @OptionGroup var conditions: MachineConditions
     @Option(help: "The order of the list. The largest memory or the most virtual CPUs come first.")
     var sort: MachineListOrder?
 
     func run() async throws {
-        let pattern = pattern
-        let tag = tag
-        let letters = self.status?.lowercased().filter { !" -_".contains($0) }
-        let status = MachineStatus.allCases.first { $0.rawValue.lowercased() == letters }?.rawValue ?? self.status
-        let server = server
+        let selector: MachineSelector = conditions.selector(names: patterns)
         try await ClientSession.look(options, watch) { client, console in
-            var list = try await client.machines(name: pattern, tag: tag, status: status, server: server, address: address)
+            var list: Page<MachineDocument> = try await selector.machines(client)
             if let sort { list.elements.sort(by: sort.isBefore) }
             try console.show(list) { MachineText.table(of: list.elements) }
         }

@@ -52,8 +52,8 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
         func run() async throws {
             guard let (key, value) = pair else { return }
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                guard let name = target.selector.single() else {
-                    let names = try await target.selector.some(client)
+                guard let name = target.single() else {
+                    let names = try await target.chosen(client, console, BulkConfirmation(verb: "tag"))
                     let line = { (machine: MachineDocument) in
                         TextTable.printable("\(machine.name) now has the tag \"\(key)=\(value)\".") + "\n"
                     }
@@ -106,8 +106,8 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
         func run() async throws {
             let key = key
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                guard let name = target.selector.single() else {
-                    let names = try await target.selector.some(client)
+                guard let name = target.single() else {
+                    let names = try await target.chosen(client, console, BulkConfirmation(verb: "remove the tag from"))
                     let line = { (machine: MachineDocument) in "\(machine.name) no longer has the tag \"\(key)\".\n" }
                     return try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
                         try await client.deleteTag(key, of: name)
@@ -143,11 +143,12 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
 }
 
 /// The virtual machines whose tags a command changes. Only one name is possible, because the key follows it.
-struct TaggedMachines: ParsableArguments {
+struct TaggedMachines: ParsableArguments, MachineSelecting {
     @Argument(help: "The virtual machine's name, or a quoted pattern such as 'web*'.", completion: .machineNames)
     var name: String
-    @Option(name: .customLong("tag"), help: ArgumentHelp("Only virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
-    var tags: [String] = []
+    @OptionGroup var conditions: MachineConditions
+    @Flag(help: "Show the selected virtual machines, and change nothing.")
+    var dryRun = false
 
-    var selector: MachineSelector { MachineSelector(names: [name], tags: tags) }
+    var selector: MachineSelector { conditions.selector(names: [name]) }
 }

@@ -222,6 +222,7 @@ struct SnapshotCommand: AsyncParsableCommand {
         @Flag(help: "Delete all snapshots of the virtual machine. On a terminal, the command asks first.")
         var all = false
         @Flag(help: "Do not ask for confirmation.") var yes = false
+        @Flag(help: "Show the selected snapshots, and delete nothing.") var dryRun = false
 
         func validate() throws {
             guard all == snapshots.isEmpty else { throw ValidationError("Name the snapshots to delete, or add --all, but not both.") }
@@ -229,14 +230,19 @@ struct SnapshotCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let known = try await client.readAll(SnapshotAPI.listSnapshots, query: ["vm": machine]).elements.map(\.name)
+                let listed: [SnapshotDocument] = try await client.readAll(SnapshotAPI.listSnapshots, query: ["vm": machine]).elements
+                let known: [String] = listed.map(\.name)
                 // A typing error is refused before anything is deleted.
                 for name in snapshots where !known.contains(name) { _ = try await client.call(SnapshotAPI.showSnapshot, machine, name) }
                 let names = known.filter { all || snapshots.contains($0) }
                 if names.isEmpty, console.answers.isForPeople { try console.confirm(DoneDocument(), "\(machine) has no snapshots.") }
-                if !yes, !names.isEmpty {
-                    try BulkConfirmation(verb: "delete", noun: "snapshot", mode: " of \(machine)").check(names, isAll: all)
+                guard !names.isEmpty else { return }
+                let deed: BulkConfirmation = BulkConfirmation(verb: "delete", noun: "snapshot", mode: " of \(machine)")
+                guard !dryRun else {
+                    for snapshot in listed where names.contains(snapshot.name) { try console.confirm(snapshot, snapshot.name) }
+                    throw deed.endOfDryRun(names)
                 }
+                if !yes { try deed.check(names, isAll: all) }
                 for name in names {
                     let done = try await client.call(SnapshotAPI.deleteSnapshot, machine, name)
                     let note = try await client.settle(done, isAwaited: !wait.noWait)
