@@ -153,6 +153,22 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
         #expect(interfaces[0].addresses[0].gateway?.description == "10.9.9.9")
     }
 
+    @Test("only one interface of a guest gets a gateway by DHCP: the first that has one and is plugged in")
+    func givesOneDefaultRoute() throws {
+        var machine = state.parts.machines[0]
+        machine.requirements.interfaces[2].settings.addresses = [try #require(StaticAddress("10.0.20.51/24"))]
+        var plan = GuestPlan(state)
+        func routed() -> [Bool] { machine.requirements.interfaces.map { plan.filter(of: $0, machine)?.lease?.gateway != nil } }
+
+        #expect(routed() == [true, false, false])
+        machine.requirements.interfaces[0].settings.isUnplugged = true
+        #expect(routed()[2])
+        machine.requirements.interfaces[0].settings.isUnplugged = false
+        machine.requirements.interfaces[0].settings.hasNoGateway = true
+        #expect(routed() == [false, false, true])
+        #expect(plan.seed(of: machine)?.interfaces.map { $0.addresses.first?.gateway != nil } == [false, false, true])
+    }
+
     @Test("a filter has the recorded leases of its own network, and is closed towards a network that the machine has lost")
     func followsRecords() throws {
         var parts = state.parts

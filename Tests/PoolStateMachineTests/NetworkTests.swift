@@ -343,4 +343,28 @@ import Testing
 
         #expect(try settings("a").addresses.map(\.gateway) == [nil])
     }
+
+    @Test("an interface can do without the gateway of its range, until it gets one")
+    mutating func omitsGateway() throws {
+        try create("a", Self.interface("shop", "10.0.20.2"))
+        let network = pool.scene.state.networks["shop"]
+        var routed = try #require(StaticAddress("10.0.20.3/24"))
+        var wish = InterfaceChange(of: 1)
+        wish.hasNoGateway = true
+
+        let usual = try settings("a").routedAddresses(in: network)
+        _ = try change("a") { $0.hasNoGateway = true }
+        _ = try change("a") { $0.addresses = [routed] }
+        let without = try settings("a").routedAddresses(in: network)
+        routed.gateway = IPAddress("10.0.20.9")
+        _ = try change("a") { $0.addresses = [routed] }
+        let own = try settings("a")
+        let manager = try pool.scene.createAccount("max", .manager).principal
+        _ = try change("a", by: manager) { $0.setsOwnAddress = true }
+
+        #expect(usual.first?.gateway != nil && without.map(\.gateway) == [nil])
+        #expect(!own.hasNoGateway && own.addresses == [routed])
+        expectRefused(try change("a") { $0.hasNoGateway = true }, .invalidValue)
+        #expect(PoolCommand.machine(.numbered(try machine("a").id), .guest(.changeInterface(wish))).minimumFormat == 2)
+    }
 }

@@ -58,6 +58,8 @@ import WireFormat
         interface.isUnplugged = true
         interface.vlans = []
         interface.removesGateways = true
+        interface.hasNoGateway = false
+        definition.requirements.interfaces[0].settings.hasNoGateway = true
         change.excluded = [try #require(AddressSpan("fd00::6"))]
         (settings.keys, settings.userData) = ([], [])
         settings.searchDomains = []

@@ -214,6 +214,7 @@ extension WireGuestRequest {
                 if let isUnplugged = change.isUnplugged { $0.isUnplugged = isUnplugged }
                 if let names = change.vlans { $0.vlans = WireTextList(names) }
                 $0.removesGateways = change.removesGateways
+                if let hasNone = change.hasNoGateway { $0.omitsGateway = hasNone }
             }
         case .changeFirewall(let change): firewall = WireListChange(change, \.description)
         case .changeCloudInit(let change?): cloudInit = WireCloudInit(change)
@@ -232,6 +233,7 @@ extension WireGuestRequest {
             if wire.hasIsUnplugged { change.isUnplugged = wire.isUnplugged }
             if wire.hasVlans { change.vlans = wire.vlans.texts }
             change.removesGateways = wire.removesGateways
+            if wire.hasOmitsGateway { change.hasNoGateway = wire.omitsGateway }
             return .changeInterface(change)
         case .firewall(let wire): return .changeFirewall(try wire.model(WireField.firewallRule))
         case .cloudInit(let wire): return .changeCloudInit(try wire.model())

@@ -191,6 +191,7 @@ extension WireInterface {
         isUnplugged = interface.settings.isUnplugged
         vlans = interface.settings.vlans
         needsLease = interface.settings.needsLease
+        omitsGateway = interface.settings.hasNoGateway
         (sharedAddresses, isTrusted) = (interface.settings.sharedAddresses.map(\.description), interface.settings.isTrusted)
     }
 
@@ -208,6 +209,7 @@ extension WireInterface {
         interface.settings.isUnplugged = isUnplugged
         interface.settings.vlans = vlans
         interface.settings.needsLease = needsLease
+        interface.settings.hasNoGateway = omitsGateway
         return interface
     }
 }

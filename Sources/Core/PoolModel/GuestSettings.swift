@@ -18,6 +18,8 @@ package struct InterfaceSettings: Hashable, Sendable {
     /// Whether the guest may use only its shared IPv4 addresses, and those that a DHCP server has given it. The pool sets this in a network
     /// of several groups, for an interface with neither a fixed IPv4 address nor `setsOwnAddress`.
     package var needsLease = false
+    /// Whether the addresses have no gateway, not even that of a range. Only an interface with `addresses` has this.
+    package var hasNoGateway = false
 
     package init(addresses: [StaticAddress] = [], sharedAddresses: [IPAddress] = [], isTrusted: Bool = false) {
         self.addresses = addresses
@@ -27,6 +29,11 @@ package struct InterfaceSettings: Hashable, Sendable {
 
     package var allAddresses: [IPAddress] { addresses.map(\.address) + sharedAddresses }
     package func address(of version: IPAddress.Version) -> StaticAddress? { addresses.first { $0.address.version == version } }
+
+    /// The addresses with the gateways that the guest gets.
+    package func routedAddresses(in network: Network?) -> [StaticAddress] {
+        hasNoGateway ? addresses : addresses.map { $0.routed(in: network) }
+    }
 }
 
 /// A change of the settings of one interface. Nil keeps a value.
@@ -44,6 +51,8 @@ package struct InterfaceChange: Hashable, Sendable {
     package var vlans: [String]?
     /// Whether the addresses lose their own gateways. That of a range still counts.
     package var removesGateways = false
+    /// True also removes the own gateways. An address with a gateway turns it off.
+    package var hasNoGateway: Bool?
 
     package init(of address: UInt64) { self.address = address }
 }
@@ -220,6 +229,8 @@ extension MachineRequirements {
 extension [InterfaceRequirement] {
     /// Whether an interface has a setting that data format 1 lacks.
     var needLeases: Bool { contains(where: \.settings.needsLease) }
+    /// Data format 1 lacks this setting too.
+    var omitGateways: Bool { contains(where: \.settings.hasNoGateway) }
 
     /// The interfaces that were in another network before.
     package func moved(since former: [InterfaceRequirement]) -> [InterfaceRequirement] {

@@ -138,6 +138,11 @@ extension PoolCommand {
         case .repository(_, .compared), .repository(_, .marked), .repository(_, .accept), .restore(.despiteLock): 2
         case .createMachine(let definition) where definition.requirements.interfaces.needLeases: 2
         case .restore(.replace(_, let change, _, _)) where change.requirements.interfaces.needLeases: 2
+        case .machine(_, .guest(.changeInterface(let change))) where change.hasNoGateway != nil: 2
+        case .machine(_, .changeDevice(let change)) where change.interfaces.omitGateways: 2
+        case .createMachine(let definition) where definition.requirements.interfaces.omitGateways: 2
+        case .restore(.test(_, let definition, _)) where definition.requirements.interfaces.omitGateways: 2
+        case .restore(.replace(_, let change, _, _)) where change.requirements.interfaces.omitGateways: 2
         case .network(.report(_, let ports, _)) where ports.contains(where: { !$0.leased.isEmpty }): 2
         case .restore(.create(let creation, let details)): ([creation] + details).map(\.minimumFormat).max() ?? 1
         default: newVolumes.contains { $0.origin.lineage != nil } ? 2 : 1

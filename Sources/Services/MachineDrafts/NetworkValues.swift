@@ -63,10 +63,22 @@ package enum NetworkValues {
         var settings = InterfaceSettings(
             addresses: try fixed(wanted.addresses, gateways: wanted.gateways),
             sharedAddresses: ListChange(added: try shared(wanted.sharedAddresses)).applied(to: []), isTrusted: wanted.trusted ?? false)
+        try check(noGateway: wanted.noGateway, beside: wanted.gateways)
+        guard wanted.noGateway != true || !settings.addresses.isEmpty else {
+            throw APIRefusal(
+                .badRequest, cause: "A new interface without a gateway needs an address in the same request.",
+                remedy: "Add the address, or remove the gateway after the interface exists.")
+        }
+        settings.hasNoGateway = wanted.noGateway ?? false
         settings.setsOwnAddress = wanted.ownAddress ?? false
         settings.isUnplugged = wanted.unplugged ?? false
         settings.vlans = try vlans(wanted.vlans)
         return settings
+    }
+
+    private static func check(noGateway: Bool?, beside gateways: [String]?) throws(APIRefusal) {
+        guard noGateway == true, gateways?.isEmpty == false else { return }
+        throw APIRefusal(.badRequest, cause: "The request names a gateway, and also asks for none.", remedy: "Do only one of the two.")
     }
 
     private static func vlans(_ texts: [String]?) throws(APIRefusal) -> [String] {
@@ -78,6 +90,8 @@ package enum NetworkValues {
         let addresses = try fixed(wanted.addresses, gateways: wanted.gateways)
         (change.addresses, change.isTrusted) = (wanted.addresses == nil ? nil : addresses, wanted.trusted)
         change.removesGateways = wanted.gateways?.isEmpty == true
+        try check(noGateway: wanted.noGateway, beside: wanted.gateways)
+        change.hasNoGateway = wanted.noGateway
         change.setsOwnAddress = wanted.ownAddress
         change.isUnplugged = wanted.unplugged
         if wanted.vlans != nil { change.vlans = try vlans(wanted.vlans) }

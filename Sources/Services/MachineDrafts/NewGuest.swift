@@ -87,6 +87,7 @@ package struct NewGuest: Sendable {
             if cloudInit != nil, !interface.settings.addresses.isEmpty, position < copied.count { copied[position].setsOwnAddress = false }
             // A chosen address in the subnet of the original has the same router.
             for (index, own) in (interfaces.dropFirst(position).first?.addresses ?? []).enumerated() where own.gateway == nil {
+                guard !interfaces[position].hasNoGateway else { break }
                 interfaces[position].addresses[index].gateway = interface.settings.addresses.first { $0.subnet == own.subnet }?.gateway
             }
             if interface.settings.isTrusted, interfaces.dropFirst(position).first?.isTrusted != true {
@@ -136,6 +137,7 @@ package struct NewGuest: Sendable {
             var settings = requirements.interfaces[index].settings
             settings.setsOwnAddress = wanted?.ownAddress ?? (original.setsOwnAddress && settings.addresses.isEmpty)
             settings.isUnplugged = wanted?.unplugged ?? original.isUnplugged
+            settings.hasNoGateway = wanted?.noGateway ?? (original.hasNoGateway && settings.addresses.allSatisfy { $0.gateway == nil })
             if wanted?.vlans == nil { settings.vlans = original.vlans }
             requirements.interfaces[index].settings = settings
         }

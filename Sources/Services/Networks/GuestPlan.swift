@@ -20,6 +20,7 @@ struct GuestPlan {
         (filter.own, filter.shared) = (interface.settings.addresses.map(\.address), interface.settings.sharedAddresses)
         filter.firewall = ListChange(added: machine.firewall).applied(to: network?.firewall ?? [])
         filter.lease = network.flatMap { Self.lease(of: interface, machine, in: $0) }
+        if filter.lease?.gateway != nil, hasDefaultRoute(before: interface, machine) { filter.lease?.gateway = nil }
         if forbidden[interface.bridge] == nil {
             let reserved = ReservedAddresses(in: network, state)
             let held = state.addresses(outsideRangesOf: interface.bridge)
@@ -45,6 +46,19 @@ struct GuestPlan {
         return filter
     }
 
+    /// Whether the lease of an earlier interface has a gateway. With two default routes, a guest sends answers through the wrong
+    /// interface, whose filter drops them.
+    private func hasDefaultRoute(before interface: InterfaceRequirement, _ machine: VirtualMachine) -> Bool {
+        for earlier in machine.requirements.interfaces {
+            guard earlier.address != interface.address else { break }
+            guard let network = state.networks[earlier.bridge], !earlier.settings.isUnplugged, !network.bars(earlier, of: machine) else {
+                continue
+            }
+            if Self.lease(of: earlier, machine, in: network)?.gateway != nil { return true }
+        }
+        return false
+    }
+
     /// Nil unless the interface has an address in the subnet of the network's IPv4 range.
     private static func lease(of interface: InterfaceRequirement, _ machine: VirtualMachine, in network: Network) -> DHCPLease? {
         guard network.answersDHCP, let own = interface.settings.address(of: .v4), let subnet = network.range(of: .v4)?.subnet,
@@ -52,7 +66,7 @@ struct GuestPlan {
         else { return nil }
         let settings = machine.cloudInit ?? CloudInit(for: machine.name)
         var lease = DHCPLease(own.address, in: subnet, of: network.id, hostName: settings.hostName)
-        lease.gateway = own.routed(in: network).gateway
+        lease.gateway = interface.settings.routedAddresses(in: network).first { $0.address == own.address }?.gateway
         lease.nameServers = (settings.nameServers.isEmpty ? network.nameServers : settings.nameServers).filter { $0.version == .v4 }
         lease.searchDomains = settings.searchDomains.isEmpty ? network.searchDomains : settings.searchDomains
         lease.mtu = network.mtu
@@ -71,7 +85,7 @@ struct GuestPlan {
             // cloud-init would replace the guest's own settings by DHCP.
             if interface.settings.setsOwnAddress, interface.settings.addresses.isEmpty { return nil }
             var planned = Seed.Interface(address: address)
-            planned.addresses = interface.settings.addresses.map { $0.routed(in: network) }
+            planned.addresses = interface.settings.routedAddresses(in: network)
             // A network with only an IPv6 range has no IPv4.
             planned.usesDHCP = interface.settings.address(of: .v4) == nil && (planned.addresses.isEmpty || network?.ranges.isEmpty != false)
             planned.nameServers = settings.nameServers.isEmpty ? network?.nameServers ?? [] : settings.nameServers

@@ -120,7 +120,7 @@ extension MachineInterfaceDocument {
         // The interfaces of a stored machine always have an address.
         let port = machine.port(interface.address ?? 0)
         let network = state.network(of: interface)
-        let fixed = interface.settings.addresses.map { $0.routed(in: network) }
+        let fixed = interface.settings.routedAddresses(in: network)
         let isRunning = machine.placement != nil
         self.init(mac: MACAddress(value: port.address).description, bridge: interface.bridge, rateKbps: interface.rate.count)
         addresses = fixed.map(\.description)
@@ -129,6 +129,7 @@ extension MachineInterfaceDocument {
         seenAddresses = machine.seenAddresses(of: interface).map(\.description)
         networkFirewall = (network?.firewall ?? []).map(\.description)
         dropped = isRunning ? port.dropped.map(\.rawValue) : []
+        if interface.settings.hasNoGateway { noGateway = true }
         if interface.settings.setsOwnAddress { ownAddress = true }
         if interface.settings.needsLease, !interface.settings.isTrusted, !isCustom { needsLease = true }
         let isCutOff: Bool = state.lostNetworks(of: interface, machine).contains(interface.bridge)

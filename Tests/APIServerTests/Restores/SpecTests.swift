@@ -137,7 +137,19 @@ struct SpecTests {
         // `NetworkRouteTests` has the VLANs and the need for a lease. A parked address is no setting.
         expectWhole(
             db.requirements.interfaces[0].settings, returned.requirements.interfaces[0].settings, blank: InterfaceSettings(),
-            except: "vlans parkedAddresses needsLease")
+            except: "vlans parkedAddresses needsLease hasNoGateway")
+    }
+
+    @Test("an interface without a gateway is saved as such")
+    func savesLackOfGateway() async throws {
+        var db = try await machine("db", in: old)
+        db.requirements.interfaces[0].settings = InterfaceSettings(addresses: [try #require(StaticAddress("10.0.9.5/24"))])
+        db.requirements.interfaces[0].settings.hasNoGateway = true
+
+        let guest: SavedGuest? = try stored(SavedGuest(db))
+        let saved = try #require(guest?.interfaces.first)
+
+        #expect(try NetworkValues.settings(saved) == db.requirements.interfaces[0].settings)
     }
 
     @Test("a machine comes back whole from its backup")

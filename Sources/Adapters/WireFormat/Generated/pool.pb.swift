@@ -383,6 +383,8 @@ nonisolated struct WireInterface: Sendable {
 
   var needsLease: Bool = false
 
+  var omitsGateway: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -13009,6 +13011,15 @@ nonisolated struct WireInterfaceChange: Sendable {
 
   var removesGateways: Bool = false
 
+  var omitsGateway: Bool {
+    get {_omitsGateway ?? false}
+    set {_omitsGateway = newValue}
+  }
+  /// Returns true if `omitsGateway` has been explicitly set.
+  var hasOmitsGateway: Bool {self._omitsGateway != nil}
+  /// Clears the value of `omitsGateway`. Subsequent reads from it will return its default value.
+  mutating func clearOmitsGateway() {self._omitsGateway = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -13018,6 +13029,7 @@ nonisolated struct WireInterfaceChange: Sendable {
   fileprivate var _setsOwnAddress: Bool? = nil
   fileprivate var _isUnplugged: Bool? = nil
   fileprivate var _vlans: WireTextList? = nil
+  fileprivate var _omitsGateway: Bool? = nil
 }
 
 nonisolated struct WireGuestRequest: Sendable {
@@ -13889,7 +13901,7 @@ nonisolated extension WireGuestProcessor: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Interface"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}is_restored\0\u{3}sets_own_address\0\u{3}parked_addresses\0\u{3}is_unplugged\0\u{1}vlans\0\u{4}|\u{7}needs_lease\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bridge\0\u{3}kilobits_per_second\0\u{1}address\0\u{1}vlan\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}is_restored\0\u{3}sets_own_address\0\u{3}parked_addresses\0\u{3}is_unplugged\0\u{1}vlans\0\u{4}|\u{7}needs_lease\0\u{4}a\u{3}omits_gateway\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13910,6 +13922,7 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 11: try { try decoder.decodeSingularBoolField(value: &self.isUnplugged) }()
       case 12: try { try decoder.decodeRepeatedStringField(value: &self.vlans) }()
       case 520: try { try decoder.decodeSingularBoolField(value: &self.needsLease) }()
+      case 745: try { try decoder.decodeSingularBoolField(value: &self.omitsGateway) }()
       default: break
       }
     }
@@ -13959,6 +13972,9 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.needsLease != false {
       try visitor.visitSingularBoolField(value: self.needsLease, fieldNumber: 520)
     }
+    if self.omitsGateway != false {
+      try visitor.visitSingularBoolField(value: self.omitsGateway, fieldNumber: 745)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13976,6 +13992,7 @@ nonisolated extension WireInterface: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.isUnplugged != rhs.isUnplugged {return false}
     if lhs.vlans != rhs.vlans {return false}
     if lhs.needsLease != rhs.needsLease {return false}
+    if lhs.omitsGateway != rhs.omitsGateway {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -35552,7 +35569,7 @@ nonisolated extension WireCloudInit: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".InterfaceChange"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}sets_addresses\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}sets_own_address\0\u{3}is_unplugged\0\u{1}vlans\0\u{3}removes_gateways\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{3}sets_addresses\0\u{1}addresses\0\u{3}shared_addresses\0\u{3}is_trusted\0\u{3}sets_own_address\0\u{3}is_unplugged\0\u{1}vlans\0\u{3}removes_gateways\0\u{4}`\u{b}omits_gateway\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -35569,6 +35586,7 @@ nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf.
       case 7: try { try decoder.decodeSingularBoolField(value: &self._isUnplugged) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._vlans) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.removesGateways) }()
+      case 745: try { try decoder.decodeSingularBoolField(value: &self._omitsGateway) }()
       default: break
       }
     }
@@ -35606,6 +35624,9 @@ nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf.
     if self.removesGateways != false {
       try visitor.visitSingularBoolField(value: self.removesGateways, fieldNumber: 9)
     }
+    try { if let v = self._omitsGateway {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 745)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -35619,6 +35640,7 @@ nonisolated extension WireInterfaceChange: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._isUnplugged != rhs._isUnplugged {return false}
     if lhs._vlans != rhs._vlans {return false}
     if lhs.removesGateways != rhs.removesGateways {return false}
+    if lhs._omitsGateway != rhs._omitsGateway {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -14,6 +14,7 @@ extension Message {
     package static let firewallWasSet = Message(code: "firewall-was-set")
     package static let gatewayDoesNotFit = Message(code: "gateway-does-not-fit")
     package static let gatewayHeldByGuest = Message(code: "gateway-held-by-guest")
+    package static let gatewayIsNotOfPool = Message(code: "gateway-is-not-of-pool")
     package static let gatewayNeedsTrust = Message(code: "gateway-needs-trust")
     package static let gatewayWithoutRange = Message(code: "gateway-without-range")
     package static let guestUserInvalid = Message(code: "guest-user-invalid")

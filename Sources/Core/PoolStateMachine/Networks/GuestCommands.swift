@@ -45,7 +45,8 @@ enum GuestCommands {
         if settings.addresses != former.settings.addresses { machine.ports.removeAll { $0.address == change.address } }
         return .interfaceWasSet(
             vm: machine.name, mac: mac, addresses: settings.addresses.map(\.description), shared: settings.sharedAddresses,
-            trusted: settings.isTrusted, own: settings.setsOwnAddress, vlans: settings.vlans, unplugged: settings.isUnplugged)
+            trusted: settings.isTrusted, own: settings.setsOwnAddress, vlans: settings.vlans, unplugged: settings.isUnplugged,
+            noGateway: settings.hasNoGateway)
     }
 
     /// Refuses to give a machine to a group that may not use its networks. A manager may do that.

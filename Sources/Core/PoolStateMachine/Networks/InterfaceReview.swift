@@ -76,6 +76,7 @@ struct InterfaceReview {
             let versions =
                 interfaces[index].isRestored ? interfaces[index].settings.addresses.map(\.address.version) : IPAddress.Version.allCases
             (result[index].settings, result[index].isRestored) = (try filled(result[index], for: versions), false)
+            if result[index].settings.addresses.isEmpty { result[index].settings.hasNoGateway = false }
             // A manager restores an interface as it was.
             let isAsBefore: Bool = interfaces[index].isRestored && role != .user
             result[index].settings.needsLease = needsLease(result[index]) && (!isAsBefore || interfaces[index].settings.needsLease)
@@ -142,6 +143,7 @@ struct InterfaceReview {
         kept.settings = InterfaceSettings(isTrusted: wanted.settings.isTrusted && isAdministrator)
         kept.settings.setsOwnAddress = wanted.settings.setsOwnAddress && !needsManager(in: wanted.bridge)
         kept.settings.isUnplugged = wanted.settings.isUnplugged
+        kept.settings.hasNoGateway = wanted.settings.hasNoGateway
         for name in wanted.settings.vlans {
             var tried = kept
             tried.settings.vlans.append(name)
@@ -188,8 +190,14 @@ struct InterfaceReview {
         interface.settings.isUnplugged = change.isUnplugged ?? former.settings.isUnplugged
         interface.settings.vlans = change.vlans ?? former.settings.vlans
         interface.settings = try checked(interface, insteadOf: former.settings)
-        for index in interface.settings.addresses.indices where change.removesGateways { interface.settings.addresses[index].gateway = nil }
+        for index in interface.settings.addresses.indices where change.removesGateways || change.hasNoGateway == true {
+            interface.settings.addresses[index].gateway = nil
+        }
         if isAutomatic || isSwitched { interface.settings = try filled(interface) }
+        let fixed: [StaticAddress] = interface.settings.addresses
+        guard change.hasNoGateway != true || !fixed.isEmpty else { throw Refused(.invalidValue, .gatewayIsNotOfPool(vm: machine.name)) }
+        let mayLackGateway: Bool = !fixed.isEmpty && fixed.allSatisfy { $0.gateway == nil }
+        interface.settings.hasNoGateway = mayLackGateway && (change.hasNoGateway ?? former.settings.hasNoGateway)
         // A guest that has always chosen its address would be cut off, so only an explicit request ties it to DHCP.
         let wasFree: Bool = !former.settings.needsLease && former.settings.address(of: .v4) == nil
         interface.settings.needsLease = needsLease(interface) && (!wasFree || isSwitched || change.setsOwnAddress == false)

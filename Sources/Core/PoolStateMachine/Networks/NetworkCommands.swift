@@ -58,6 +58,7 @@ enum NetworkCommands {
         guard former.ranges.map(\.subnet) != present.map(\.subnet) else { return }
         for var machine in former.machines(in: state) {
             for (index, interface) in machine.requirements.interfaces.enumerated() where former.isNamed(interface.bridge) {
+                guard !interface.settings.hasNoGateway else { continue }
                 machine.requirements.interfaces[index].settings.addresses = interface.settings.addresses.map { own in
                     present.contains { $0.subnet.contains(own.address) } ? own : own.routed(in: former)
                 }

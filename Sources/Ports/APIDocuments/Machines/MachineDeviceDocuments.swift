@@ -41,6 +41,7 @@ package struct MachineInterfaceDocument: APIObject {
     package var filter: String?
     package var ownAddress: Bool?
     package var needsLease: Bool?
+    package var noGateway: Bool?
     package var unplugged: Bool?
     package var vlans: [String]?
 
@@ -58,6 +59,7 @@ package struct MachineInterfaceDocument: APIObject {
             Field("filter", .words(["protected", "trusted", "unprotected"]), "Only a protected guest cannot forge frames."),
             Field("ownAddress", "Whether the guest sets its own address. The interface then gets none from a range."),
             Field("needsLease", "Whether the guest may use only its shared IPv4 addresses, and those that a DHCP server has given it."),
+            Field("noGateway", "Whether the interface has no router, not even that of the range."),
             Field("unplugged", "Whether no frame passes, in either direction."),
             Field("vlans", .networkName, "All further networks. Their frames have the tag of their VLAN."),
             Field("rateKbps", "The bandwidth in kilobits (1,000 bits) per second."),

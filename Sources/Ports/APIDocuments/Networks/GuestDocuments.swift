@@ -3,6 +3,7 @@ package import PoolModel
 package struct InterfaceSettingsRequest: APIObject {
     package var addresses: [String]?
     package var gateways: [String]?
+    package var noGateway: Bool?
     package var sharedAddresses: [String]?
     package var trusted: Bool?
     package var ownAddress: Bool?
@@ -17,6 +18,7 @@ package struct InterfaceSettingsRequest: APIObject {
                 "addresses", .networkAddress, count: 0...2,
                 "One for each IP version. An address outside the ranges of the network needs its prefix length."),
             Field("gateways", .ipAddress, count: 0...2, "The router for each of these addresses (default: that of the network's range)."),
+            Field("noGateway", "Whether these addresses have no router, not even that of the range."),
             Field(
                 "sharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
                 "Further addresses that the guest may use. Other machines of its group may have them too."),
@@ -44,6 +46,7 @@ package struct ChangeInterfaceRequest: APIObject {
     package var network: String?
     package var addresses: [String]?
     package var gateways: [String]?
+    package var noGateway: Bool?
     package var addSharedAddresses: [String]?
     package var removeSharedAddresses: [String]?
     package var trusted: Bool?
@@ -68,6 +71,7 @@ package struct ChangeInterfaceRequest: APIObject {
                 its network, and no other.
                 """),
             Field("gateways", .ipAddress, count: 0...2, "The router for each of these addresses. An empty list removes the own routers."),
+            Field("noGateway", "Whether the interface has no router, not even that of the range. A router in `gateways` turns this off."),
             Field(
                 "addSharedAddresses", .ipAddress, count: 0...NetworkLimits.sharedAddresses,
                 "Further addresses that the guest may use, for example for a failover."),
@@ -197,6 +201,7 @@ package struct SavedGuest: Codable, Hashable, Sendable {
             (saved.addresses, saved.gateways) = (own.addresses.map(\.description), own.addresses.compactMap { $0.gateway?.description })
             (saved.sharedAddresses, saved.trusted) = (own.sharedAddresses.map(\.description), own.isTrusted)
             if own.setsOwnAddress { saved.ownAddress = true }
+            if own.hasNoGateway { saved.noGateway = true }
             if own.isUnplugged { saved.unplugged = true }
             if !own.vlans.isEmpty { saved.vlans = own.vlans }
             return saved

@@ -48,6 +48,10 @@ enum NetworkWords {
         The virtual machine "{vm}" has the address {gateway}, so it would get the traffic for the gateway. => Give it another address. \
         If it is the router, trust its interface first[: `ovm vm nic set {vm} {mac} --trusted`].
         """,
+        .gatewayIsNotOfPool: """
+        This interface of "{vm}" has no address from the pool, so the pool gives it no gateway. => Remove the route in the guest or at \
+        the DHCP server, or give the interface a fixed address.
+        """,
         .gatewayNeedsTrust: """
         {address} is the gateway of the network. => Choose another address. If the guest is the router, trust its interface too[, with \
         --trusted].
@@ -90,7 +94,7 @@ enum NetworkWords {
         .interfaceWasSet: """
         The interface {mac} of "{vm}" has {addresses?the address {addresses:and}|no fixed address} now.{shared? It may also use \
         {shared:and}.}{trusted? It is trusted.}{own? Its guest sets its own address.}{vlans? It also carries \
-        {vlans:and}.}{unplugged? It is unplugged.}
+        {vlans:and}.}{unplugged? It is unplugged.}{noGateway? It has no gateway.}
         """,
         .ipAddressReserved: """
         {address} is the address of {ofServer?a server of the pool|the gateway or a name server of the network}. => Choose another \

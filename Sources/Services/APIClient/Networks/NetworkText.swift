@@ -76,6 +76,7 @@ package enum NetworkText {
         }
         parts += (interface.sharedAddresses ?? []).map { "also \($0)" } + (interface.seenAddresses ?? []).map { "seen \($0)" }
         if let filter = interface.filter, filter != "protected" { parts.append(filter) }
+        if interface.noGateway == true { parts.append("no gateway") }
         if interface.ownAddress == true { parts.append("own address") }
         if interface.needsLease == true { parts.append("address only by DHCP") }
         parts += (interface.vlans ?? []).map { "tagged \($0)" }

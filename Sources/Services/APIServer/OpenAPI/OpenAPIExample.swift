@@ -105,6 +105,7 @@ enum OpenAPIExample {
         "MachineCreated.notes", "AttachInterface.settings", "ChangeFirewall.remove", "ChangeFirewall.clear", "ChangeKeys.remove",
         "NetworkSettings.removeGroups", "ChangeInterface.removeSharedAddresses", "Network.warnings", "NetworkServer.cause",
         "NetworkProbeResult.cause", "ChangeInterface.trusted", "ChangeInterface.network", "NextStart.blockedReason",
+        "ChangeInterface.noGateway", "InterfaceSettings.noGateway", "MachineInterface.noGateway", "NextStart.warnings",
         "ChangeInterface.ownAddress", "ChangeInterface.unplugged", "ChangeInterface.vlans",
         "InterfaceSettings.ownAddress", "InterfaceSettings.unplugged", "InterfaceSettings.vlans",
         "MachineInterface.ownAddress", "MachineInterface.needsLease", "MachineInterface.unplugged", "MachineInterface.vlans",

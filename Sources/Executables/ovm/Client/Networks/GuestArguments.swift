@@ -32,7 +32,7 @@ struct AddressArguments: ParsableArguments {
             "The interface's IP address, such as 10.0.0.7/24 (default: from the network's range, or by DHCP).",
             discussion: "One for each IP version. With several interfaces, it is for the first one.", valueName: "address[/prefix]"))
     var ip: [NameListArgument] = []
-    @Option(help: ArgumentHelp("The router for --ip (default: that of the network's range).", valueName: "address"))
+    @Option(help: ArgumentHelp("The router for --ip, or `none` (default: that of the network's range).", valueName: "address"))
     var gateway: [NameListArgument] = []
 
     func validate() throws {
@@ -45,7 +45,9 @@ struct AddressArguments: ParsableArguments {
     var request: InterfaceSettingsRequest? {
         guard !ip.isEmpty else { return nil }
         var request = InterfaceSettingsRequest()
-        (request.addresses, request.gateways) = (ip.names, gateway.names)
+        request.addresses = ip.names
+        request.gateways = gateway.values()
+        if gateway.names == ["none"] { request.noGateway = true }
         return request
     }
 }
