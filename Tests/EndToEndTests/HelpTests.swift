@@ -30,6 +30,7 @@ struct HelpTests {
         /// `positional`, `option` or `flag`.
         var kind: String?
         var names: [Name]?
+        var isRepeating: Bool
         var completionKind: Completion?
 
         struct Completion: Decodable {}

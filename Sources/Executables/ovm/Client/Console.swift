@@ -27,6 +27,13 @@ struct Console: Sendable {
         try show(document) { sentence + "\n" }
     }
 
+    /// The sentence after a change of settings.
+    ///
+    /// - Parameter subject: the object, such as `Network shop`.
+    static func sentence(about subject: String, isChanged: Bool) -> String {
+        isChanged ? "\(subject) was changed." : "\(subject) already has these settings."
+    }
+
     /// Writes to standard output, without control characters.
     static func write(_ text: String) throws { try writeUnchanged(TerminalText.harmless(text)) }
 

@@ -15,6 +15,7 @@ struct InterfaceSetCommand: AsyncParsableCommand {
 
               ovm vm nic set web01 0 --network office
               ovm vm nic set web01 0 --ip 10.0.20.60
+              ovm vm nic set web01 0 --gateway none
               ovm vm nic set web01 0 --also-ip 10.0.20.99
               ovm vm nic set router 1 --trusted
               ovm vm nic set router 1 --vlans shop,office
@@ -31,7 +32,8 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     var network: String?
     @Option(help: ArgumentHelp("The new address, one for each IP version, or `auto`.", valueName: "address[/prefix]"))
     var ip: [NameListArgument] = []
-    @Option(help: ArgumentHelp("The router for --ip, or `none`.", valueName: "address")) var gateway: [NameListArgument] = []
+    @Option(help: ArgumentHelp("The router for --ip, `auto` for that of the network's range, or `none`.", valueName: "address"))
+    var gateway: [NameListArgument] = []
     @Option(help: ArgumentHelp("Allow a further address. Repeatable.", valueName: "address")) var alsoIp: [NameListArgument] = []
     @Option(help: ArgumentHelp("Remove an address of --also-ip. Repeatable.", valueName: "address")) var removeIp: [NameListArgument] = []
     @Flag(inversion: .prefixedNo, help: "Let the guest use any address, answer DHCP and advertise a router (administrators only).")
@@ -48,7 +50,8 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     private var request: ChangeInterfaceRequest {
         var request = ChangeInterfaceRequest()
         request.addresses = ip.values(none: "auto")
-        request.gateways = gateway.values()
+        request.gateways = gateway.names == ["auto"] ? [] : gateway.values()
+        if request.gateways == [] { request.noGateway = gateway.names == ["none"] }
         request.trusted = trusted
         request.addSharedAddresses = alsoIp.names
         request.removeSharedAddresses = removeIp.names
@@ -60,7 +63,7 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        guard !ip.isEmpty || gateway.values()?.isEmpty != false else {
+        guard !ip.isEmpty || request.gateways?.isEmpty != false else {
             throw ValidationError("--gateway needs --ip. You can repeat the present address.")
         }
         guard request != ChangeInterfaceRequest() else {
@@ -70,8 +73,10 @@ struct InterfaceSetCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
+            let former: MachineDocument = try await client.machine(name)
             let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
-            try console.confirm(machine, MachineDevices.confirmation("The interface was changed.", of: machine, showing: .interfaces))
+            let sentence: String = Console.sentence(about: "The interface", isChanged: machine.interfaces != former.interfaces)
+            try console.confirm(machine, MachineDevices.confirmation(sentence, of: machine, showing: .interfaces))
         }
     }
 }

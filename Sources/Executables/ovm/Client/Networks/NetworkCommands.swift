@@ -186,8 +186,9 @@ struct NetworkCommands: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 var request = settings.request
                 request.removeGroups = removeGroup.names
+                let former: NetworkDocument = try await client.call(NetworkAPI.showNetwork, name)
                 let network = try await client.call(NetworkAPI.changeNetwork, name, body: request)
-                try console.confirm(network, "Network \(network.name) was changed.")
+                try console.confirm(network, Console.sentence(about: "Network \(network.name)", isChanged: network != former))
                 Console.warn(network.warnings?.map(\.whole))
             }
         }

@@ -145,8 +145,9 @@ struct PassthroughCommands: AsyncParsableCommand {
                 var request = try settings.request()
                 request.removeServers = removeServer.names
                 request.removeGroups = removeGroup.names
+                let former: PoolDeviceDocument = try await client.call(PassthroughAPI.showPoolDevice, name)
                 let device = try await client.call(PassthroughAPI.changePoolDevice, name, body: request)
-                try console.confirm(device, "Device \(name) was changed.")
+                try console.confirm(device, Console.sentence(about: "Device \(name)", isChanged: device != former))
             }
         }
     }

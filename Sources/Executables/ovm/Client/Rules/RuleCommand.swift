@@ -187,12 +187,14 @@ struct RuleCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let former: RuleDocument = try await client.rule(name)
                 let rule = try await client.changeRule(
                     name,
                     ChangeRuleRequest(
                         strength: strength?.rawValue, addMachines: add.names, removeMachines: remove.names,
                         addTags: addTag.isEmpty ? nil : addTag, removeTags: removeTag.isEmpty ? nil : removeTag, scope: scope?.rawValue))
-                try console.confirm(rule, RuleText.sentence(of: rule, "changed"))
+                let same: String = Console.sentence(about: "Rule \"\(rule.name)\"", isChanged: false)
+                try console.confirm(rule, rule == former ? same : RuleText.sentence(of: rule, "changed"))
             }
         }
     }

@@ -54,13 +54,13 @@ struct TemplateSetCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let changed = try await client.withNewest(API.showTemplate, template) {
-                (present, version) async throws(ClientError) -> TemplateDocument in
+            let (former, changed) = try await client.withNewest(API.showTemplate, template) {
+                (present, version) async throws(ClientError) -> (TemplateDocument, TemplateDocument) in
                 var sized = request
                 sized.memoryMiB = memory?.applied(to: present.memoryMiB)
-                return try await client.changeTemplate(template, sized, expected: version)
+                return (present, try await client.changeTemplate(template, sized, expected: version))
             }
-            try console.confirm(changed, "Template \"\(changed.name)\" was changed.")
+            try console.confirm(changed, Console.sentence(about: "Template \"\(changed.name)\"", isChanged: changed != former))
         }
     }
 }
