@@ -27,6 +27,12 @@ struct MaintenanceTests {
             scene.apply(.maintain(.report(server, scene.state.servers[server]?.session ?? .none, report)), by: .server(server))
         }
 
+        mutating func degradeMirror(of server: ServerID) {
+            var facts = PoolScene.facts()
+            facts.failedChecks = FailedChecks(codes: [FailedChecks.degradedMirror])
+            scene.open(server, facts: facts)
+        }
+
         /// Orders the reboot of the empty server `gamma`.
         mutating func orderReboot() throws -> TaskID {
             let task = try scene.task(scene.apply(.maintain(.rebootPool(PoolReboot(servers: [.numbered(PoolScene.three)])))))
@@ -140,6 +146,46 @@ struct MaintenanceTests {
         #expect(early == .wait(.missingAfterReboot(server: "gamma", names: ["/OVS"]), limit: .seconds(PoolReboot.standardTimeout)))
         #expect(pool.scene.state.nextAction(of: try pool.job) == .endStage)
         expectRefused(pool.scene.apply(.maintenance(server: PoolScene.three, isOn: false)), .maintenanceRefused)
+    }
+
+    @Test("a server whose mirror lacks a disk gets its updates, but no reboot")
+    func sparesDegradedMirror() throws {
+        var pool = try Pool(memories: [])
+        pool.degradeMirror(of: PoolScene.two)
+
+        let view = PoolView(pool.scene.state, seenBy: .everything)
+        let plan = try view.rebootPlan(of: PoolReboot(), voters: [PoolScene.one, PoolScene.two, PoolScene.three], master: nil)
+        #expect(plan?.obstacles == [.rebootMeetsDegradedMirror(server: "beta")])
+        expectRefused(pool.scene.apply(.maintain(.rebootPool(PoolReboot()))), .maintenanceRefused)
+
+        let check = try pool.scene.task(pool.scene.apply(.maintain(.checkUpdates([.numbered(PoolScene.two)]))))
+        pool.report(.updateEnded(check, .listed([try #require(PackageUpdate(name: "xen", version: "2", installedVersion: "1"))])))
+        expectRefused(pool.scene.apply(.maintain(.updatePool(PoolUpdate(check: check, mayReboot: true)))), .maintenanceRefused)
+        _ = try pool.scene.task(pool.scene.apply(.maintain(.updatePool(PoolUpdate(check: check, mayReboot: false)))))
+    }
+
+    @Test("the other servers reboot, and format 1 ignores the mirror")
+    func rebootsBesideDegradedMirror() throws {
+        var pool = try Pool(memories: [])
+        pool.degradeMirror(of: PoolScene.two)
+        _ = try pool.orderReboot()
+
+        pool.scene = try PoolScene(servers: 3, format: 1)
+        pool.degradeMirror(of: PoolScene.three)
+        _ = try pool.orderReboot()
+    }
+
+    @Test("a disk that fails during the task stops it before the reboot", arguments: [false, true])
+    func stopsAtDegradedMirror(isEmptied: Bool) throws {
+        var pool = try Pool(memories: [])
+        let task = try pool.scene.task(pool.scene.apply(.maintain(.rebootPool(PoolReboot(servers: [.numbered(PoolScene.three)])))))
+        if isEmptied { try pool.advance(next: PoolScene.three) }
+
+        pool.degradeMirror(of: PoolScene.three)
+        try pool.advance(next: PoolScene.three)
+
+        #expect(pool.scene.state.tasks[task]?.cause.includes(.rebootMeetsDegradedMirror) == true)
+        #expect(pool.scene.state.servers[PoolScene.three]?.maintenance.isRebootOrdered == false)
     }
 
     @Test("an update installs the list of the newest check, and a late report does not change that list")

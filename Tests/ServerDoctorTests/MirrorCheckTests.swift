@@ -47,6 +47,7 @@ struct MirrorCheckTests {
 
     @Test("the codes that the agent reports for the migration network have their texts")
     func knowsCodes() {
+        #expect(ServerFault(rawValue: FailedChecks.degradedMirror) == .mirrorDegraded)
         let codes = [FailedChecks.missingMigrationAddress, FailedChecks.silentMigrationNetwork]
 
         #expect(codes.map { ServerFault(rawValue: $0) } == [.migrationAddressMissing, .migrationNetworkSilent])

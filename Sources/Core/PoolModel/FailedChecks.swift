@@ -15,6 +15,7 @@ package struct FailedChecks: Hashable, Sendable {
     package static let unusableDisk = "data-directory-unusable"
     package static let wrongClock = "clock-wrong"
     package static let inactiveHolder = "lease-holder-inactive"
+    package static let degradedMirror: String = "mirror-degraded"
     package static let missingMigrationAddress: String = "migration-address-missing"
     package static let silentMigrationNetwork: String = "migration-network-silent"
 

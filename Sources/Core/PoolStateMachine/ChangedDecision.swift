@@ -122,12 +122,15 @@ struct ChangedDecision: Sendable {
     /// An HVM or PVH machine gets no more virtual CPUs than Xen can give it. Format 1 accepts a machine that never starts.
     static let typeLimitsProcessors: ChangedDecision = ChangedDecision(format: 2)
 
+    /// A rolling reboot takes no server whose mirror lacks a disk. An agent of format 1 does not know that check.
+    static let rebootNeedsWholeMirrors: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
         .alertTellsFateOfMachines, .refusalNamesObstaclesFirst, .slotsLeaveLostStorage, .snapshotKeepsGuestWanted, .restartEndsCopies,
-        .placementCountsOverhead, .typeLimitsProcessors,
+        .placementCountsOverhead, .typeLimitsProcessors, .rebootNeedsWholeMirrors,
         .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors, .backupNamesMedia,
         .restartEjectsLostMedium, .shutdownEndsGuests, .preferredServersAreFollowed, .votesHaveEvents, .rebootEndsIdleGuests,
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,

@@ -26,6 +26,7 @@ extension Message {
     package static let poolWillReboot = Message(code: "pool-will-reboot")
     package static let rebootLosesMajority = Message(code: "reboot-loses-majority")
     package static let rebootMeetsCopy = Message(code: "reboot-meets-copy")
+    package static let rebootMeetsDegradedMirror: Message = Message(code: "reboot-meets-degraded-mirror")
     package static let rebootNeedsEmptyServer = Message(code: "reboot-needs-empty-server")
     package static let rebootProgress = Message(code: "reboot-progress")
     package static let rebootStopped = Message(code: "reboot-stopped")

@@ -135,7 +135,9 @@ struct EvacuationReview {
     }
 
     /// The reason why no rolling reboot of these servers can begin, apart from their machines and the majority. Nil if there is none.
-    func obstacle(toRebooting servers: [Server]) -> Message? {
+    ///
+    /// - Parameter mayReboot: false for an update that only installs.
+    func obstacle(toRebooting servers: [Server], mayReboot: Bool = true) -> Message? {
         if let other = state.maintenanceJobs.first(where: { $0.reboot != nil }) {
             guard other.kind == .rebootPool else { return .poolHasTask(task: other.task, kind: other.kind) }
             return .poolIsRebooting(task: other.task)
@@ -147,7 +149,7 @@ struct EvacuationReview {
             }
             if let other = state.maintenanceJob(of: server.id) { return .serverHasTask(server: server.name, task: other.task) }
         }
-        return nil
+        return mayReboot ? state.mirrorObstacle(toRebooting: servers.map(\.id)) : nil
     }
 }
 
@@ -172,6 +174,14 @@ extension PoolState {
     func isEndedGuestOfUsers(_ id: VirtualMachineID) -> Bool {
         guard let machine = machines[id], machine.status == .error, machine.placement != nil else { return false }
         return isEndedByReboot(machine) && RuleScopes(self).circle(of: machine) != nil
+    }
+
+    /// The firmware can load an outdated kernel from the disk that has left the mirror, or find no boot loader on a new one.
+    func mirrorObstacle(toRebooting ids: [ServerID]) -> Message? {
+        guard context.decides(by: .rebootNeedsWholeMirrors) else { return nil }
+        let degraded: ServerID? = ids.first { servers[$0]?.facts?.failedChecks.codes.contains(FailedChecks.degradedMirror) == true }
+        guard let degraded else { return nil }
+        return .rebootMeetsDegradedMirror(server: directory[degraded].name)
     }
 
     func isCopied(_ machine: VirtualMachine) -> Bool { copyTask(of: machine) != nil }

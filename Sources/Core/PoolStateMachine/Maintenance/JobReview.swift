@@ -35,6 +35,7 @@ struct JobReview {
     func action(of job: MaintenanceJob) -> JobAction {
         if let part = job.running.first(where: { state.tasks[$0.task]?.state.hasEnded ?? true }) { return .collect(part) }
         if let update = job.update { return job.stage == .checking ? lists(of: update) : installation(of: job) }
+        if let obstacle: Message = mirrorObstacle(of: job) { return .fail(obstacle) }
         guard let server = job.server.flatMap({ state.servers[$0] }) else { return job.stage == .choosing ? turn(of: job) : moves(of: job) }
         guard !server.isRemoved else { return .fail(.serverIsGone) }
         if job.stage == .rebooting, let reboot = job.reboot { return health(of: server, reboot) }
@@ -60,6 +61,14 @@ struct JobReview {
     }
 
     private func silence(of server: ServerID) -> Message { state.directory[server].silenceAndRemedy }
+
+    /// A disk can fail during the task, also while its server is being emptied.
+    private func mirrorObstacle(of job: MaintenanceJob) -> Message? {
+        guard let reboot: RollingReboot = job.reboot else { return nil }
+        if job.stage == .choosing { return state.mirrorObstacle(toRebooting: reboot.remaining) }
+        guard job.stage == .emptied, let server: ServerID = job.server else { return nil }
+        return state.mirrorObstacle(toRebooting: [server])
+    }
 
     /// A rolling reboot goes on only while all of its servers work.
     private func turn(of job: MaintenanceJob) -> JobAction {

@@ -35,7 +35,9 @@ extension PoolState {
         let chosen = all.filter { $0.maintenance.updates?.check == wish.check }
         try requireTurnOfUpdates(on: chosen)
         guard !chosen.isEmpty else { throw Refused(.maintenanceRefused, .updateListIsGone(task: wish.check)) }
-        if let obstacle = EvacuationReview(self).obstacle(toRebooting: chosen) { throw Refused(.maintenanceRefused, obstacle) }
+        if let obstacle = EvacuationReview(self).obstacle(toRebooting: chosen, mayReboot: wish.mayReboot) {
+            throw Refused(.maintenanceRefused, obstacle)
+        }
         var job = newJob(.updatePool, .installing, for: nil)
         job.update = RollingUpdate(remaining: chosen.filter(\.hasUpdates).map(\.id), mayReboot: wish.mayReboot)
         job.reboot = RollingReboot(remaining: chosen.map(\.id), mayShutDown: wish.mayShutDown, timeoutSeconds: wish.timeoutSeconds)

@@ -72,6 +72,10 @@ enum MaintenanceWords {
         Virtual machine {vm} cannot leave server {server} while task {task} copies its data. => Wait for the task[ (`ovm task watch \
         {task}`)], then try again.{@task-watch {task}}
         """,
+        .rebootMeetsDegradedMirror: """
+        A mirror of server {server} lacks a disk, so that server may not come back from a reboot. => Replace the disk, and wait until the \
+        mirror is whole. Or reboot only the other servers[: `ovm pool reboot SERVER...`].{@server-show {server}}
+        """,
         .rebootNeedsEmptyServer: """
         {count>1?{count} virtual machines|1 virtual machine} cannot leave server {server} ({vms}{count>10?, ...}). => {restartable?Allow \
         the pool to shut such machines down, and to start those again that ran[: `ovm pool reboot --shut-down`]|Stop such machines first. \
