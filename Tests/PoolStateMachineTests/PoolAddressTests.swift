@@ -37,6 +37,8 @@ struct PoolAddressTests {
         for text in ["10.0.1.5/24", "10.0.1.5", "10.0.1.0/33", "0.0.0.0/0", "127.0.0.0/8", "224.0.0.0/4", "fe80::/64", "::/0", "storage"] {
             expectRefused(scene.apply(command(text)), .invalidValue)
         }
+        // These have the peer address of the server.
+        for text in ["10.0.0.0/24", "10.0.0.0/8"] { expectRefused(scene.apply(command(text)), .invalidValue) }
         for text in ["10.0.1.0/24", "10.0.1.0/31", "fd01::/64", ""] {
             _ = scene.apply(command(text))
             #expect(scene.state.settings.migrationNetwork?.description ?? "" == text)

@@ -48,8 +48,8 @@ struct MirrorCheckTests {
     @Test("the codes that the agent reports for the migration network have their texts")
     func knowsCodes() {
         #expect(ServerFault(rawValue: FailedChecks.degradedMirror) == .mirrorDegraded)
-        let codes = [FailedChecks.missingMigrationAddress, FailedChecks.silentMigrationNetwork]
+        let codes = [FailedChecks.missingMigrationAddress, FailedChecks.sharedMigrationNetwork, FailedChecks.silentMigrationNetwork]
 
-        #expect(codes.map { ServerFault(rawValue: $0) } == [.migrationAddressMissing, .migrationNetworkSilent])
+        #expect(codes.map { ServerFault(rawValue: $0) } == [.migrationAddressMissing, .migrationNetworkShared, .migrationNetworkSilent])
     }
 }

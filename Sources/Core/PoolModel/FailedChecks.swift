@@ -17,6 +17,7 @@ package struct FailedChecks: Hashable, Sendable {
     package static let inactiveHolder = "lease-holder-inactive"
     package static let degradedMirror: String = "mirror-degraded"
     package static let missingMigrationAddress: String = "migration-address-missing"
+    package static let sharedMigrationNetwork: String = "migration-network-shared"
     package static let silentMigrationNetwork: String = "migration-network-silent"
 
     package init(codes: [String] = [], repositories: [UniqueIdentifier] = [], silent: [UniqueIdentifier] = []) {

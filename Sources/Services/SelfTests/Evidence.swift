@@ -5,7 +5,7 @@ enum Evidence {
     /// The faults that harm no guest which runs.
     private static let mildFaults: Set<ServerFault> = [
         .domain0MemoryNotFixed, .bootOptionsMissing, .firmwareMissing, .clockNotSynchronised, .clockUnreadable, .importFails,
-        .firstBootFails, .dataDiskNearlyFull, .consoleLogsOff, .shutdownUnitInactive, .bridgeWithoutPort,
+        .firstBootFails, .dataDiskNearlyFull, .consoleLogsOff, .shutdownUnitInactive, .bridgeWithoutPort, .migrationNetworkShared,
     ]
 
     static func findings(of server: ServerDocument) -> [Finding] {

@@ -3,6 +3,7 @@ extension Message {
     /// Alert after 10 s: no server can hold the pool's address, or another computer uses it.
     package static let alertPoolAddress = Message(code: "alert-pool-address")
     package static let migrationNetworkChanged: Message = Message(code: "migration-network-changed")
+    package static let migrationNetworkHasPeer: Message = Message(code: "migration-network-has-peer")
     package static let migrationNetworkInvalid: Message = Message(code: "migration-network-invalid")
     package static let poolAddressChanged = Message(code: "pool-address-changed")
     package static let poolAddressFailed = Message(code: "pool-address-failed")

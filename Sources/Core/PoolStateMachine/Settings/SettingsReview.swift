@@ -16,7 +16,7 @@ struct SettingsReview {
         if let references = change.voters { settings.voters = try voters(references) }
         if let wanted = change.availability { settings.availability = try AvailabilityReview(state).approve(wanted) }
         try PoolAddressReview(state).apply(change, to: &settings)
-        if let text: String = change.migrationNetwork { settings.migrationNetwork = text.isEmpty ? nil : try Self.migrationNetwork(text) }
+        if let text: String = change.migrationNetwork { settings.migrationNetwork = text.isEmpty ? nil : try migrationNetwork(text) }
         settings.overcommitRatio = change.overcommitRatio ?? settings.overcommitRatio
         settings.capacity = settings.capacity.changed(by: change.capacity)
         settings.requiresSecondFactor = change.requiresSecondFactor ?? settings.requiresSecondFactor
@@ -28,10 +28,14 @@ struct SettingsReview {
         return settings
     }
 
-    private static func migrationNetwork(_ text: String) throws(Refused) -> Subnet {
+    private func migrationNetwork(_ text: String) throws(Refused) -> Subnet {
         guard let subnet: Subnet = Subnet(text), subnet.first != subnet.last, subnet.first.isUnicast, subnet.last.isUnicast,
             !subnet.first.isLinkLocal
         else { throw Refused(.invalidValue, .migrationNetworkInvalid) }
+        for server in state.activeServers where !server.isWitness {
+            guard let peer: IPAddress = IPAddress(server.peerHost), subnet.contains(peer) else { continue }
+            throw Refused(.invalidValue, .migrationNetworkHasPeer(subnet: subnet.description, server: server.name))
+        }
         return subnet
     }
 

@@ -35,6 +35,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case dhcpFails = "dhcp-fails"
     case tunnelSilent = "tunnel-silent"
     case migrationAddressMissing = "migration-address-missing"
+    case migrationNetworkShared = "migration-network-shared"
     case migrationNetworkSilent = "migration-network-silent"
     case clockNotSynchronised = "clock-not-synchronised"
     case clockWrong = "clock-wrong"
@@ -64,7 +65,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .dhcpFails: .dhcp
         case .tunnelSilent: .tunnels
-        case .migrationAddressMissing, .migrationNetworkSilent: .migrationNetwork
+        case .migrationAddressMissing, .migrationNetworkShared, .migrationNetworkSilent: .migrationNetwork
         case .clockNotSynchronised, .clockWrong, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
@@ -94,6 +95,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .tunnelSilent: "The private networks of the server do not reach another server, although that server is up."
         case .migrationAddressMissing:
             "The agent cannot listen in the pool's migration network, so the server's migrations use its peer address."
+        case .migrationNetworkShared:
+            "The pool's migration network includes the server's peer address, so its migrations share that link with the elections."
         case .migrationNetworkSilent:
             "The migration network does not reach another server, although that server is up. Migrations there use the peer address."
         case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
@@ -154,6 +157,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Give the server an address in the subnet that `ovm pool settings` shows, or correct that subnet. If the server has such an \
             address, `journalctl -u ovm-agent` has the cause.
             """
+        case .migrationNetworkShared:
+            "Name a subnet without peer addresses with `ovm pool set --migration-network SUBNET`, or give the server another peer address."
         case .migrationNetworkSilent:
             """
             Check the cables, the MTU of the cards and switches, and that TCP port 8899 passes. `journalctl -u ovm-agent` names the other \

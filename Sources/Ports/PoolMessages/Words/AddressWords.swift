@@ -7,6 +7,10 @@ enum AddressWords {
         .migrationNetworkChanged: """
         {subnet?The pool has the migration network {subnet} now|Migrations use the peer addresses of the servers again}.
         """,
+        .migrationNetworkHasPeer: """
+        The subnet {subnet} includes the peer address of server {server}, so migrations would still share that link with the elections. \
+        => Name the subnet of a second network.
+        """,
         .migrationNetworkInvalid: """
         The migration network must be a subnet with room for two servers, and neither loopback, link-local nor multicast. => Write the \
         first address of the subnet and its prefix length, like 10.0.1.0/24.

@@ -101,6 +101,8 @@ package final class MigrationNetworkKeeper: Sendable {
         if await network.useMigrationAddresses(own: address, peers: plan?.peers ?? [:]) {
             found.address = address
             let reachesAll: Bool = await network.probeMigrationNetwork(all: probesAll)
+            // The pool refuses such a subnet, but a server can join or change its address later.
+            if address == plan?.ownPeerAddress { found.fault = FailedChecks.sharedMigrationNetwork }
             if !reachesAll { found.fault = FailedChecks.silentMigrationNetwork }
         } else if plan != nil {
             found.fault = FailedChecks.missingMigrationAddress
