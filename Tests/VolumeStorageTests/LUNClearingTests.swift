@@ -7,20 +7,24 @@ import Testing
 /// A loop device is the thin array. It has the data of a deleted disk.
 @Suite("A new disk on a LUN reads as zeros")
 struct LUNClearingTests {
-    private static let bytes = 12 << 20
-    private static let range: Range<Int64> = (4 << 20)..<(8 << 20)
+    private static let bytes = 14 << 20
+    private static let range: Range<Int64> = (4 << 20)..<(10 << 20)
 
-    /// - Parameter script: replaces `fallocate`. The device is `$6`.
-    private func clear(by script: String? = nil) throws -> (isRight: Bool, allocated: Int64) {
+    /// - Parameters:
+    ///   - script: replaces `fallocate`. The device is `$6`.
+    ///   - mode: that of the second path to the LUN.
+    private func clear(by script: String? = nil, mode: String = "writesame_16_unmap") throws -> (isRight: Bool, allocated: Int64) {
         let folder = try TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
         let array = try OpenFolder.local(folder.path).makeNameless()
         var content = [UInt8](repeating: 7, count: Self.bytes)
         try array.write(content)
         let lun = try LoopDevices.attach(array)
-        let queue = "\(folder.path)/dev/block/\(status(lun.path).deviceNumber)/queue"
-        try SANProgram(path: "/bin/mkdir", debianPackage: "coreutils").output(["-p", queue], to: "make a folder")
-        write("1048064\n", to: queue + "/write_zeroes_max_bytes")
+        for (path, word) in [("sda", "writesame_16_unmap"), ("sdb", mode)] {
+            let disk = "\(folder.path)/dev/block/\(status(lun.path).deviceNumber)/slaves/dm-0/slaves/\(path)/device/scsi_disk/2:0:0:1"
+            try SANProgram(path: "/bin/mkdir", debianPackage: "coreutils").output(["-p", disk], to: "make a folder")
+            write("\(word)\n", to: disk + "/zeroing_mode")
+        }
         var clearing = LUNClearing(path: lun.path, system: folder.path)
         if let script {
             clearing.fallocate = SANProgram(path: folder.path + "/fallocate", debianPackage: "")
@@ -30,7 +34,7 @@ struct LUNClearingTests {
 
         try clearing.clear(Self.range)
 
-        content.replaceSubrange((4 << 20)..<(8 << 20), with: [UInt8](repeating: 0, count: 4 << 20))
+        content.replaceSubrange((4 << 20)..<(10 << 20), with: [UInt8](repeating: 0, count: 6 << 20))
         try lun.sync()
         return (try array.read(limit: Self.bytes) == content, try array.status().allocatedBytes)
     }
@@ -44,7 +48,19 @@ struct LUNClearingTests {
     }
 
     @Test(
-        "an array that refuses, ignores the request, or leaves data where two requests meet gets all zeros",
-        arguments: ["exit 1", "exit 0", "/usr/bin/fallocate -p -o 4M -l 960K $6 && /usr/bin/fallocate -p -o 5184K -l 3008K $6"])
+        "an array that refuses, ignores the request, or keeps one sector anywhere gets all zeros",
+        arguments: ["exit 1", "exit 0"] + [8_192, 11_111, 17_001, 20_479].map(keeping))
     func fallsBack(script: String) throws { #expect(try clear(by: script).isRight) }
+
+    private static func keeping(sector: Int) -> String {
+        "/usr/bin/fallocate \"$@\" && printf old | /bin/dd of=$6 bs=512 seek=\(sector) conv=notrunc,fsync status=none"
+    }
+
+    @Test("a path whose commands have too short an address gets no hole")
+    func avoidsShortAddresses() throws {
+        let wrapping = "/usr/bin/fallocate -p -o 0 -l 1M $6"
+
+        #expect(try clear(by: wrapping, mode: "writesame_10_unmap").isRight)
+        #expect(try !clear(by: wrapping).isRight)
+    }
 }
