@@ -335,6 +335,26 @@ struct ViewTests {
         #expect(scene.processes == [])
     }
 
+    @Test("a restore returns the size of the sectors, and works without it")
+    func recordsSectors() async throws {
+        let scene = try Scene()
+        let without = try await scene.backUpOnePiece()
+        let with = try await scene.backUp(scene.content(BackupImage(name: "xvda", captured: ScriptedImage()), time: 2_000)).backup
+        var sizes: [Int?] = []
+
+        for backup in [without, with] {
+            let bytes = backup.disks[0].bytes
+            try scene.shell("rm -f restored; truncate -s \(bytes) restored")
+            let size = try await scene.store.restore(
+                disk: "xvda", bytes: bytes, of: backup.id, in: scene.target, into: "\(scene.folder)/restored", isZeroed: true
+            ) { _ in }
+            sizes.append(size)
+        }
+
+        #expect(sizes == [nil, 4_096])
+        #expect(try !scene.shell("restic dump \(without.id) /manifest.json").contains("sector"))
+    }
+
     @Test("a killed restic leaves a lock, but no backup and no mount; the next attempt works")
     func survivesKill() async throws {
         let (scene, gate) = (try Scene(), Gate())

@@ -163,6 +163,7 @@ func eventually(_ isSo: () throws -> Bool) async throws {
 /// An image of ones, whose reads a test can hold or break.
 final class ScriptedImage: CapturedImage {
     let bytes = 3 * BackupImage.pieceBytes
+    let sectorBytes = 4_096
     let stamps: [Int64] = [1, 1, 1]
     let tracking = ChangeTracking.noBase
     let dependsOnPlacement = false

@@ -7,6 +7,7 @@ import Testing
 @Suite("The backup of a stopped machine's block device") struct AttestedImageTests {
     private struct Device: CapturedImage {
         let bytes: Int64 = 0
+        let sectorBytes = 512
         let stamps: [Int64] = []
         let tracking = ChangeTracking.unsupported
         let dependsOnPlacement = true

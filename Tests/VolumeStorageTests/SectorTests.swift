@@ -136,14 +136,38 @@ struct SectorTests {
         let place = try await pool.disk("web", label: label)
         let device = try OpenFile.device(at: pool.lvm.folder.path + "/vg0/web", writable: true)
         let file = try OpenFolder.local(pool.lvm.folder.path).make("file")
-        func fits() -> [Bool] { [file, device].map { (try? DiskSectors.requireRestored($0, as: place)) != nil } }
+        func fits(recorded: Int? = nil) -> [Bool] {
+            [file, device].map { (try? DiskSectors.requireRestored($0, from: recorded, as: place)) != nil }
+        }
 
         try file.write(device.read(limit: 4 << 20))
         #expect(fits() == [false, true])
+        #expect(fits(recorded: 4_096) == [false, true])
+        // A guest can keep such a table on a disk with the usual sectors.
+        #expect(fits(recorded: 512) == [true, true])
 
         try file.write([UInt8](repeating: 0, count: 4 << 20))
         try LargeSectorPool.partition(file.path, as: label)
         try device.write(file.read(limit: 4 << 20))
         #expect(fits() == [true, false])
+        #expect(fits(recorded: 512) == [true, false])
+
+        try file.write([UInt8](repeating: 0, count: 8_192))
+        try device.write([UInt8](repeating: 0, count: 8_192))
+        #expect([fits(), fits(recorded: 4_096), fits(recorded: 512)] == [[true, true], [true, true], [true, false]])
+    }
+
+    @Test("a capture has the sectors of its disk")
+    func capturesSectors() async throws {
+        let pool = try LargeSectorPool()
+        _ = try await pool.disk("web", label: nil)
+        let file = try OpenFolder.local(pool.lvm.folder.path).make("file")
+        try file.setLength(4 << 20)
+        let paths = ["vg0/web", "file"].map { "\(pool.lvm.folder.path)/\($0)" }
+
+        let capture = try await pool.storage.capture(CaptureRequest(disks: paths.map { .path($0) }, isRunning: false))
+
+        #expect(capture.images.map(\.sectorBytes) == [4_096, 512])
+        await capture.end(.release)
     }
 }

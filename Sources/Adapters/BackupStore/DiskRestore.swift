@@ -6,6 +6,11 @@ import Glibc
 ///
 /// restic checks the bytes of each piece against their hash. It cannot know that a whole piece is missing.
 struct DiskRestore {
+    struct Outcome: Sendable {
+        let folders: [Manifest.Disk]
+        let sectorBytes: Int?
+    }
+
     private static let block = 512
 
     private let disk: Manifest.Disk
@@ -28,14 +33,14 @@ struct DiskRestore {
 
     /// Restores a disk, unless several programs should share that work.
     ///
-    /// - Returns: the folders that `run(folder:)` must still restore.
+    /// - Returns: the folders that `run(folder:)` must still restore, and the recorded size of the disk's sectors.
     static func run(
         disk name: String, of backup: String, from restic: Restic, into destination: RestoreDestination, mayShare: Bool,
         _ progress: ProgressReport
-    ) throws(BackupError) -> [Manifest.Disk] {
+    ) throws(BackupError) -> Outcome {
         let arguments = try Restic.dump(name, of: backup)
         let settings = restic.call.settings
-        return try despitePrune { () throws(BackupError) -> [Manifest.Disk] in
+        return try despitePrune { () throws(BackupError) -> Outcome in
             let began = ContinuousClock.now
             guard let disk = try restic.manifest(of: backup).disks.first(where: { $0.name == name }) else {
                 throw BackupError(.notFound, "the backup has no disk \(name)")
@@ -43,9 +48,11 @@ struct DiskRestore {
             guard disk.bytes == destination.bytes else { throw BackupError(.damaged, "the manifest has another size for \(name)") }
             // Each restic loads the whole index. A slow start shows a large one, for which Domain-0 may lack the memory.
             let folders = mayShare && ContinuousClock.now - began < settings.quickStart ? disk.folders : []
-            if folders.count > 1, disk.dataPieces >= Int64(folders.count) * settings.sharedPieces { return folders }
+            if folders.count > 1, disk.dataPieces >= Int64(folders.count) * settings.sharedPieces {
+                return Outcome(folders: folders, sectorBytes: disk.sectorBytes)
+            }
             try copy(disk, arguments, restic, destination, progress)
-            return []
+            return Outcome(folders: [], sectorBytes: disk.sectorBytes)
         }
     }
 

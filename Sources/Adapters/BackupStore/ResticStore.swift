@@ -89,28 +89,32 @@ package final class ResticStore: BackupStorePort {
         }
     }
 
+    @discardableResult
     package func restore(
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool = true,
         progress: @escaping @Sendable (Int) -> Void
-    ) async throws(BackupError) {
+    ) async throws(BackupError) -> Int? {
         // Several programs for each of many restores would take the memory of Domain-0, and the threads of the backups.
         let isAlone = restores.withLock { count in
             count += 1
             return count == 1
         }
         defer { restores.withLock { $0 -= 1 } }
+        var sectorBytes: Int?
         // Without the cache, each restic would fetch the index again.
         for mayShare in [isAlone && isZeroed && usesCache, false] {
-            let folders = try await run(on: target) { (restic) throws(BackupError) -> [Manifest.Disk] in
+            let outcome: DiskRestore.Outcome = try await run(on: target) { (restic) throws(BackupError) -> DiskRestore.Outcome in
                 let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, call: restic.call)
                 let reader = usesCache ? restic : restic.withEmptyCache
                 return try DiskRestore.run(
                     disk: disk, of: backup, from: reader, into: destination, mayShare: mayShare, ProgressReport(progress))
             }
-            guard let failure = await restore(folders, of: backup, in: target, into: path, progress) else { return }
+            sectorBytes = outcome.sectorBytes
+            guard let failure = await restore(outcome.folders, of: backup, in: target, into: path, progress) else { break }
             // One restic tells a missing folder from a deleted backup. It also needs less memory, and only one connection.
             guard [.notFound, .local, .other].contains(failure.kind) else { throw failure }
         }
+        return sectorBytes
     }
 
     /// Returns the first failure, when all programs have ended.

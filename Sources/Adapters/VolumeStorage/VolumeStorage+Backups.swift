@@ -7,6 +7,7 @@ extension VolumeStorage {
     func fetch(_ work: Work, _ source: BackupSource, _ target: BackupAccess) async throws(StorageStop) -> StorageFindings {
         guard let backups else { throw .other("This agent cannot read backups. Report this as a bug in ovm.") }
         let lost = LostPieces()
+        let recorded: RecordedSectors = RecordedSectors()
         var findings = try await make(work, size: .zero) { () throws(StorageStop) in
             let draft = try await threads.run { (_) throws(StorageStop) in
                 try work.engine.requireSpace(for: min(source.space, source.size).bytes)
@@ -18,15 +19,17 @@ extension VolumeStorage {
                         let pieces = try await backups.salvage(source, in: target, into: draft, progress: work.progress)
                         return lost.numbers.withLock { $0 = pieces }
                     }
-                    try await backups.restore(
+                    let sectorBytes: Int? = try await backups.restore(
                         disk: source.disk, bytes: source.bytes, of: source.backup, in: target, into: draft, isZeroed: true,
                         usesCache: !source.isTest, progress: work.progress)
+                    recorded.bytes.withLock { $0 = sectorBytes }
                 } catch { throw VolumeError(error, reading: source) }
             }
             // The last repository with the former sectors may be lost. The bytes must come back all the same.
             if source.allowsHoles { return nil }
+            let former: Int? = recorded.bytes.withLock { $0 }
             try await threads.run { (_) throws(StorageStop) in
-                try DiskSectors.requireRestored(OpenFile.device(at: draft, writable: false), as: work.volume)
+                try DiskSectors.requireRestored(OpenFile.device(at: draft, writable: false), from: former, as: work.volume)
             }
             return nil
         }
@@ -40,6 +43,10 @@ extension VolumeStorage {
 
 private final class LostPieces: Sendable {
     let numbers = Mutex<[Int]?>(nil)
+}
+
+private final class RecordedSectors: Sendable {
+    let bytes: Mutex<Int?> = Mutex(nil)
 }
 
 extension VolumeError {

@@ -59,10 +59,12 @@ package protocol BackupStorePort: Sendable {
     ///   - bytes: the size that the caller expects, from `StoredBackup.disks`. Another size in the manifest is an error.
     ///   - isZeroed: whether `path` reads as zeros now. The call then writes no zeros, and a sparse file stays sparse.
     ///   - usesCache: whether this server's cache may replace files of the target.
+    /// - Returns: the `CapturedImage.sectorBytes` of the disk. Nil if the backup does not record it, as those of release 0.1.0.
+    @discardableResult
     func restore(
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool,
         progress: @escaping @Sendable (Int) -> Void
-    ) async throws(BackupError)
+    ) async throws(BackupError) -> Int?
 
     /// Restores all readable pieces of a disk into a file or device of zeros. Returns the numbers of the other pieces, in order.
     func salvage(

@@ -66,6 +66,8 @@ package enum CaptureEnding: Hashable, Sendable {
 /// One disk at the moment of a capture.
 package protocol CapturedImage: Sendable {
     var bytes: Int64 { get }
+    /// The size of the sectors that a guest gets from this disk.
+    var sectorBytes: Int { get }
     /// One value for each piece of 4 MiB. The last piece may be shorter. 0 means that the piece has only zeros.
     ///
     /// A piece keeps its stamp only while its content stays the same, and no other disk has that stamp. A stamp is a random number below

@@ -14,6 +14,7 @@ struct AttestedImage: CapturedImage {
     let newestJob: @Sendable () async -> BackupJob?
 
     var bytes: Int64 { image.bytes }
+    var sectorBytes: Int { image.sectorBytes }
     var stamps: [Int64] { image.stamps }
     var tracking: ChangeTracking { image.tracking }
     var dependsOnPlacement: Bool { image.dependsOnPlacement }

@@ -9,6 +9,8 @@ struct Manifest: Codable, Equatable {
         var bytes: Int64
         /// Each entry is `[first piece, number of pieces, stamp]`. The entries rise, and do not overlap.
         var pieces: [[Int64]]
+        /// Release 0.1.0 has not recorded it.
+        var sectorBytes: Int?
 
         var dataPieces: Int64 { pieces.reduce(0) { $0 + $1[1] } }
 
@@ -41,6 +43,7 @@ struct Manifest: Codable, Equatable {
 
         fileprivate var isValid: Bool {
             guard (0...Manifest.mostDiskBytes).contains(bytes) else { return false }
+            if let sectorBytes, !(512...65_536).contains(sectorBytes) { return false }
             var (next, count) = (Int64(0), Int64(BackupImage.pieces(in: bytes)))
             for run in pieces {
                 guard run.count == 3, (next...count).contains(run[0]), run[1] > 0, run[1] <= count - run[0] else { return false }
@@ -78,7 +81,7 @@ struct Manifest: Codable, Equatable {
                     runs.append([Int64(index), 1, stamp])
                 }
             }
-            return Disk(name: image.name, bytes: image.bytes, pieces: runs)
+            return Disk(name: image.name, bytes: image.bytes, pieces: runs, sectorBytes: image.captured?.sectorBytes)
         }
     }
 
@@ -88,7 +91,7 @@ struct Manifest: Codable, Equatable {
         guard head.format == 1 else { throw BackupError(.other, "the backup has format \(head.format), which needs a newer ovm") }
         self = try JSON.read(bytes)
         guard pieceBytes == BackupImage.pieceBytes, disks.allSatisfy(\.isValid) else {
-            throw BackupError(.damaged, "the manifest has a wrong list of pieces")
+            throw BackupError(.damaged, "the manifest has a wrong list of pieces, or a wrong size of sectors")
         }
     }
 

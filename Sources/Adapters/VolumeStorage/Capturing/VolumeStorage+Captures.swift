@@ -60,6 +60,7 @@ private struct CapturedMoment: Capture {
 
 private final class CapturedDisk: CapturedImage {
     let bytes: Int64
+    let sectorBytes: Int
     let stamps: [Int64]
     let tracking: ChangeTracking
     let dependsOnPlacement: Bool
@@ -84,6 +85,7 @@ private final class CapturedDisk: CapturedImage {
         _ = posix_fadvise(opened.descriptor, 0, 0, POSIX_FADV_RANDOM)
         file = Mutex(opened)
         bytes = try opened.length()
+        sectorBytes = try opened.sectorBytes()
         let survey = try disk.survey(bytes: bytes, comparing: comparing, stop)
         stamps = survey.stamps(bytes: bytes)
         tracking = survey.tracking

@@ -26,13 +26,16 @@ struct DiskSectors: Hashable, Sendable {
         try DiskSectors(bytes: bytes, fitsUsual: bytes == usual).require(on: draft, as: volume)
     }
 
-    /// A backup does not record the sectors, so only a table shows them.
-    static func requireRestored(_ draft: OpenFile, as volume: VolumePlace) throws(StorageStop) {
+    /// - Parameter recorded: the size of the sectors at the backup. Nil for one of release 0.1.0, where only a table shows them.
+    static func requireRestored(_ draft: OpenFile, from recorded: Int?, as volume: VolumePlace) throws(StorageStop) {
         let given: Int = try draft.sectorBytes()
-        guard kinds.contains(volume.label.kind), let sizes: [Int] = try PartitionSectors.sizes(of: draft), !sizes.contains(given) else {
-            return
-        }
-        throw refusal(of: sizes[0], on: given, volume, or: "restore only its bytes (`ovm backup restore ID --allow-holes`)")
+        guard kinds.contains(volume.label.kind), given != recorded else { return }
+        let sizes: [Int]? = try PartitionSectors.sizes(of: draft)
+        guard sizes != [given], let former: Int = recorded ?? sizes?.first else { return }
+        // A table that is valid for both sizes tells nothing, so only the record can refuse it.
+        if recorded == nil, sizes?.contains(given) == true { return }
+        if sizes == nil, given == usual { return }
+        throw refusal(of: former, on: given, volume, or: "restore only its bytes (`ovm backup restore ID --allow-holes`)")
     }
 
     private static func refusal(of bytes: Int, on given: Int, _ volume: VolumePlace, or other: String) -> StorageStop {
