@@ -68,6 +68,22 @@ struct DoctorTests {
         #expect(try ovm("server", "show", "alpha").output.contains("bubblewrap"))
     }
 
+    @Test("the migration network has one line, which shows the fault of the agent")
+    func showsMigrationNetwork() throws {
+        func lines() throws -> [String] {
+            let output = try scene.run(["doctor", "--data", data, "-o", "json"]).output
+            let checks = try JSONDecoder().decode(Report.self, from: Data(output.utf8)).checks
+            return checks.filter { $0.check == "migration-network" }.map { $0.code ?? $0.status }
+        }
+        try startAgent()
+        #expect(try lines() == ["skipped"])
+
+        try scene.eventually("the setting") { try ovm("pool", "set", "--migration-network", "198.51.100.0/24").status == 0 }
+        try scene.eventually("the report") { try ovm("server", "show", "alpha", "-o", "json").output.contains("migration-address-missing") }
+
+        #expect(try lines() == ["migration-address-missing"])
+    }
+
     @Test("a healthy server passes, and its archive has the pool's state but none of its secrets")
     func bundlesWithoutSecrets() throws {
         try startAgent()

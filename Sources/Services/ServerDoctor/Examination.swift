@@ -144,7 +144,7 @@ package struct Examination: Sendable {
     }
 
     /// Only the agent tests that network. The report adds the agent's failures.
-    private static func migrationNetwork(of server: ServerDocument) -> [CheckResult] {
+    static func migrationNetwork(of server: ServerDocument) -> [CheckResult] {
         guard !(server.failedChecks ?? []).contains(where: { ServerFault(rawValue: $0.code)?.check == .migrationNetwork }) else {
             return []
         }

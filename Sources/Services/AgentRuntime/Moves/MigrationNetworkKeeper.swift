@@ -7,28 +7,12 @@ import Synchronization
 /// Finds this server's address in the pool's migration network, and reports that address and the faults of the network as facts.
 package final class MigrationNetworkKeeper: Sendable {
     /// The part of the pool's state that matters here.
-    private struct Plan: Equatable, Sendable {
+    struct Plan: Equatable, Sendable {
         let subnet: Subnet
         /// It can be in the subnet, but it moves between the servers.
         let poolAddress: IPAddress?
         let ownPeerAddress: IPAddress?
         let peers: [ServerID: IPAddress]
-
-        /// Nil if the pool has no migration network, and for a witness.
-        init?(of server: ServerID, _ state: PoolState) {
-            guard let subnet: Subnet = state.settings.migrationNetwork, let own: Server = state.servers[server], !own.roles.isEmpty else {
-                return nil
-            }
-            var peers: [ServerID: IPAddress] = [:]
-            for other in state.activeServers where other.id != server {
-                guard let address: IPAddress = other.facts?.migrationAddress, subnet.contains(address) else { continue }
-                peers[other.id] = address
-            }
-            self.subnet = subnet
-            self.peers = peers
-            poolAddress = state.settings.address?.ip
-            ownPeerAddress = IPAddress(own.peerHost)
-        }
 
         func choose(among addresses: [IPAddress]) -> IPAddress? {
             let inside: [IPAddress] = addresses.filter { subnet.contains($0) && $0 != poolAddress }
@@ -95,7 +79,7 @@ package final class MigrationNetworkKeeper: Sendable {
     }
 
     /// - Returns: whether the report has changed.
-    private func keep(_ plan: Plan?, probesAll: Bool) async -> Bool {
+    func keep(_ plan: Plan?, probesAll: Bool) async -> Bool {
         let address: IPAddress? = plan?.choose(among: ownAddresses())
         var found: Report = Report()
         if await network.useMigrationAddresses(own: address, peers: plan?.peers ?? [:]) {
@@ -110,5 +94,23 @@ package final class MigrationNetworkKeeper: Sendable {
         let former: Report = report.withLock { $0 }
         report.withLock { [found] in $0 = found }
         return found != former
+    }
+}
+
+extension MigrationNetworkKeeper.Plan {
+    /// Nil if the pool has no migration network, and for a witness.
+    init?(of server: ServerID, _ state: PoolState) {
+        guard let subnet: Subnet = state.settings.migrationNetwork, let own: Server = state.servers[server], !own.roles.isEmpty else {
+            return nil
+        }
+        var peers: [ServerID: IPAddress] = [:]
+        for other in state.activeServers where other.id != server {
+            guard let address: IPAddress = other.facts?.migrationAddress, subnet.contains(address) else { continue }
+            peers[other.id] = address
+        }
+        self.subnet = subnet
+        self.peers = peers
+        poolAddress = state.settings.address?.ip
+        ownPeerAddress = IPAddress(own.peerHost)
     }
 }
