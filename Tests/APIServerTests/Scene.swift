@@ -31,7 +31,7 @@ struct Scene {
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none, consoles: (any ConsoleGateway)? = nil, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
         rehearsals: any RehearsalPlayer = StandInPlayer(), backups: (any BackupPort)? = nil, forwarding: (any MemberForwarding)? = nil,
-        esxi: (any ESXiPort)? = nil, format: Int = 1, settleTimeout: Duration = .zero
+        esxi: (any ESXiPort)? = nil, selfTests: (any SelfTestPort)? = nil, format: Int = 1, settleTimeout: Duration = .zero
     ) async throws {
         archive = FakeArchive(pool: gateway)
         authority = try CertificateAuthority.create(pool: Self.pool)
@@ -39,7 +39,7 @@ struct Scene {
             gateway: gateway, archive: archive, issuer: CurrentAuthority(authority), clock: gateway.clock, settleTimeout: settleTimeout,
             monitoring: monitoring, review: review,
             consoles: consoles, audit: audit, volumes: volumes, signOn: signOn, backups: backups, pages: pages, rehearsals: rehearsals,
-            forwarding: forwarding, esxi: esxi)
+            forwarding: forwarding, esxi: esxi, selfTests: selfTests)
         operatorKey = try PrivateKey.generate()
         let admin = AccountDefinition(
             name: "admin", role: .administrator, token: Self.digest("admin-secret"), certificateKey: operatorKey.publicKeyFingerprint)

@@ -72,7 +72,7 @@ struct SelfTestTests {
 
     @Test("passes with its figures, leaves nothing behind, and touches no other machine")
     func passes() throws {
-        let ovm = try Scene(servers: 3)
+        let ovm = try Scene(servers: 3, hasHolders: true)
         try ovm.addTarget()
         let before = try ovm.objects()
         let running = try ovm.names("vm ls --status Running")
@@ -87,11 +87,42 @@ struct SelfTestTests {
         #expect(Self.passed("start", in: test).allSatisfy { $0.milliseconds != nil })
         #expect(Self.passed("migration", in: test).count { $0.repository == "main" && $0.milliseconds != nil } == 2)
         #expect(Self.passed("snapshot", in: test).first?.mebibytesPerSecond != nil)
-        #expect(Self.passed("backup", in: test).map(\.target) == ["vault"])
+        #expect(
+            Self.passed("backup", in: test).map { "\($0.server ?? "") \($0.target ?? "")" }.sorted()
+                == servers.map { "\($0) vault" }.sorted())
+        #expect(Self.passed("protection", in: test).count == 1)
         #expect(try ovm.objects() == before)
         #expect(try ovm.names("backup ls") == [])
         #expect(try ovm.names("vm ls --status Running").filter(running.contains) == running)
         #expect(try ovm("pool self-test --last").contains("has passed"))
+    }
+
+    @Test("the short form names missing lease holders and a dead third server, and `--last` trusts no older pass")
+    func seesWholePool() throws {
+        let ovm = try Scene(servers: 3)
+        func codes(_ test: SelfTestDocument) -> Set<String> { Set(test.checks.filter { $0.status == "failed" }.compactMap(\.code)) }
+        #expect(codes(try ovm.test("--short", status: 1)) == ["not-protected"])
+        let passed = try ovm.test("--short --network shop", status: 0)
+        let dead = try #require(ovm.pool.file.servers.last { $0.name != passed.server }).name
+
+        ovm.pool.kill(dead)
+        try ovm.wait(for: "the loss") { try ovm.run("server show \(dead) -o json").output.contains(#/"isReachable" ?: ?false/#) }
+
+        let last = try ovm.run("pool self-test --last")
+        #expect(last.status == 4 && last.output.contains("has passed") && last.errors.contains(dead), "\(last)")
+        #expect(try ovm.test("--short --network shop", status: 1).checks.contains { $0.code == "server-down" && $0.server == dead })
+    }
+
+    @Test("a local folder is no fault of the other servers")
+    func acceptsLocalFolder() throws {
+        let ovm = try Scene(servers: 2)
+        let folder = "\(ovm.pool.scene.folder)/own"
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        try ovm("storage create \(folder) --name own --server \(ovm.pool.file.servers[1].name)")
+
+        let test = try ovm.test("--short --network shop --repository own", status: 0)
+
+        #expect(test.checks.filter { $0.kind == "repository" }.map(\.status) == ["passed"], "\(test.checks)")
     }
 
     @Test("names a network that loses all frames, and one that loses the large ones")

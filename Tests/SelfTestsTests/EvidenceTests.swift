@@ -50,6 +50,17 @@ struct EvidenceTests {
         #expect(code(Self.server("alpha", status: "maintenance", machines: 2), Self.server("bravo")) == "server-in-use")
     }
 
+    @Test("high availability fails the test if the pool could have it, and is not switched off")
+    func weighsAvailability() {
+        func statuses(_ status: String, isExpected: Bool) -> [SelfTestCheckDocument.Status] {
+            let availability = AvailabilityDocument(status: status, protectedMachines: 0, unprotectedMachines: 0)
+            return Evidence.findings(of: availability, among: [Self.server("alpha")], isExpected: isExpected).map(\.status)
+        }
+
+        #expect(["on", "off", "unavailable"].map { statuses($0, isExpected: true) } == [[], [.skipped], [.failed]])
+        #expect(statuses("unavailable", isExpected: false) == [.warning])
+    }
+
     @Test("a witness needs no virtualisation, but must be up")
     func judgesWitness() {
         var witness = Self.server("tiny")

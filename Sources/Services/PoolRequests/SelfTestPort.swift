@@ -14,4 +14,7 @@ package protocol SelfTestPort: Sendable {
     func cancel() -> SelfTestDocument?
 
     func take(_ step: SelfTestStepRequest.Step, of test: String) async throws(APIRefusal) -> SelfTestStepDocument
+
+    /// Whether a folder of this server is on a file system for several servers. Nil if the folder is missing or does not answer.
+    func isShared(folder: String) async -> Bool?
 }

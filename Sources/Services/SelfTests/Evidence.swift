@@ -33,6 +33,19 @@ enum Evidence {
         return findings
     }
 
+    /// - Parameter isExpected: whether the pool has the servers and the storage for high availability. A smaller one only gets a warning.
+    static func findings(of availability: AvailabilityDocument?, among servers: [ServerDocument], isExpected: Bool) -> [Finding] {
+        if let availability, availability.status != "on" {
+            let status: SelfTestCheckDocument.Status = availability.status == "off" ? .skipped : isExpected ? .failed : .warning
+            let cause: String = availability.reason ?? "High availability is off."
+            return [Finding("not-protected", cause, remedy: availability.remedy ?? Finding.usualRemedy, status: status)]
+        }
+        return servers.compactMap { (server: ServerDocument) -> Finding? in
+            guard server.isActive, let cause: String = server.lease?.reason else { return nil }
+            return Finding("not-protected", cause, remedy: server.lease?.remedy ?? Finding.usualRemedy)
+        }
+    }
+
     /// Nil if a reset of the server can harm only the one guest that the test has there.
     ///
     /// - Parameter servers: all members of the pool.

@@ -37,15 +37,24 @@ final class RepositoryTrial {
             run.report.add(SelfTestCheckDocument(.repository), Finding("no-repository", cause, remedy: remedy, status: .skipped))
         }
         var targets: [BackupTargetDocument]? = scope.targets
+        var untried: [String: [BackupTargetDocument]] = [:]
+        for server in scope.active { untried[server.name] = scope.targets?.filter(\.takesTestBackups) }
         for repository in scope.repositories where !Task.isCancelled {
             guard case let (trial, others)? = await begin(run, repository, scope) else {
                 await run.tidy()
                 continue
             }
             await trial.measure()
-            for server in others { await trial.move(to: server) }
+            for server in others {
+                await trial.reach(untried.removeValue(forKey: trial.server) ?? [])
+                await trial.move(to: server)
+            }
             await trial.snapshot()
-            if let chosen = targets { await trial.backUp(to: chosen) }
+            if let chosen = targets {
+                let last: [BackupTargetDocument] = untried.removeValue(forKey: trial.server) ?? []
+                await trial.reach(last.filter { target in !chosen.contains { $0.name == target.name } })
+                await trial.backUp(to: chosen)
+            }
             // Each repository and each target is tried, but not each pair of them.
             targets = targets.map { Array($0.prefix(1)) }
             await run.tidy()
@@ -57,7 +66,7 @@ final class RepositoryTrial {
         -> (RepositoryTrial, [String])?
     {
         let name: String = repository.name
-        let isShared: Bool = await run.wasShared(repository) || Evidence.isShared(repository, among: scope.servers)
+        let isShared: Bool = await isForAll(repository, run, scope)
         for server in scope.active {
             guard let finding = Evidence.finding(of: repository, on: server.name, isShared: isShared) else { continue }
             run.report.add(SelfTestCheckDocument(.repository, server: server.name, repository: name), finding)
@@ -89,6 +98,17 @@ final class RepositoryTrial {
             if await trial.start(isShared: servers.count > 1) { return (trial, servers.dropFirst(index + 1).map(\.name)) }
         }
         return nil
+    }
+
+    /// Whether all servers should see the repository.
+    private static func isForAll(_ repository: RepositoryDocument, _ run: SelfTestRun, _ scope: SelfTestScope) async -> Bool {
+        if await run.wasShared(repository) || Evidence.isShared(repository, among: scope.servers) { return true }
+        if let answer: Bool = await run.isOnShare(repository) { return answer }
+        let cause: String = "The server of the repository \"\(repository.name)\" has not reported whether that folder is local or a share."
+        run.report.add(
+            SelfTestCheckDocument(.repository, repository: repository.name),
+            Finding("repository-connection", cause, remedy: Finding.usualRemedy, status: .warning))
+        return false
     }
 
     // MARK: Servers
@@ -166,6 +186,26 @@ final class RepositoryTrial {
         }
     }
 
+    /// Each server has its own way to a target, and its own restic. The restore is tried from one server, because it needs a boot.
+    private func reach(_ targets: [BackupTargetDocument]) async {
+        for target in targets {
+            report.announce("Backing up a guest of \(server) to \(target.name).")
+            var begun: SelfTestCheckDocument = check(.backup)
+            begun.target = target.name
+            await report.attempt(begun, code: "backup-failed") { check in
+                _ = try await prepare()
+                let milliseconds: Int = try await client.complete(try await beginBackup(to: target.name))
+                check.mebibytesPerSecond = mebibytes * 1_000 / max(1, milliseconds)
+            }
+        }
+    }
+
+    private func beginBackup(to target: String) async throws -> UInt64 {
+        var request: BackUpMachineRequest = BackUpMachineRequest()
+        request.target = target
+        return try await client.call(BackupAPI.backUpMachine, guest.name, body: request).task.id
+    }
+
     private func backUp(to targets: [BackupTargetDocument]) async {
         if targets.isEmpty {
             let remedy: RemedyDocument = RemedyDocument(
@@ -183,10 +223,8 @@ final class RepositoryTrial {
                 continue
             }
             report.announce("Backing up a guest of \(repository) to \(target.name), and restoring it.")
-            var request: BackUpMachineRequest = BackUpMachineRequest()
-            request.target = target.name
             await returnTrip(begun, code: "backup-failed", "After the restore") {
-                try await client.call(BackupAPI.backUpMachine, guest.name, body: request).task.id
+                try await beginBackup(to: target.name)
             } restore: {
                 try await restore(from: target.name)
             }

@@ -32,6 +32,7 @@ package final class SelfTestDesk: SelfTestPort {
     private let clients: PoolClients
     private let consoles: any ConsoleGateway
     private let stalls: StallKeeper
+    private let shares: ShareFinder = ShareFinder()
     private let clock: any ClockPort
     private let directory: DataDirectory
     private let isSimulated: Bool
@@ -85,6 +86,8 @@ package final class SelfTestDesk: SelfTestPort {
     package func take(_ step: SelfTestStepRequest.Step, of test: String) async throws(APIRefusal) -> SelfTestStepDocument {
         try await stalls.take(step, of: test)
     }
+
+    package func isShared(folder: String) async -> Bool? { await shares.isShared(folder) }
 
     // MARK: Runs
 

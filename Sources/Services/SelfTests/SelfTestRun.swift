@@ -40,6 +40,14 @@ final class SelfTestRun: Sendable {
         return hasMark
     }
 
+    /// Asks the only server of a folder whether that is a share. Nil if the server cannot tell.
+    func isOnShare(_ repository: RepositoryDocument) async -> Bool? {
+        guard repository.kind == RepositoryKind.folder.rawValue, let server: String = repository.servers.first else { return false }
+        var question: SelfTestStepRequest = SelfTestStepRequest(.look, of: mark.id)
+        question.folder = repository.location
+        do { return try await clients.take(question, on: server).isShared } catch { return nil }
+    }
+
     /// Carries out all checks. The caller removes the last objects, also if the task is cancelled.
     func perform(_ request: SelfTestRequest) async {
         if let server = request.fence { return await FenceTrial(self, server: server).perform() }
@@ -57,6 +65,21 @@ final class SelfTestRun: Sendable {
         }
         await NetworkTrial(self, scope).perform()
         await RepositoryTrial.perform(self, scope)
+        // A new pool has chosen its slots by now.
+        if scope.hasProtection { await checkProtection() }
+    }
+
+    private func checkProtection() async {
+        let check: SelfTestCheckDocument = SelfTestCheckDocument(.protection)
+        do {
+            let pool: PoolDocument = try await client.call(API.showPool)
+            let members: [ServerDocument] = try await client.readAll(API.listServers).elements
+            let hasShare: Bool = try await client.repositories().elements.contains { $0.servers.count > 1 }
+            let isExpected: Bool = members.count >= 3 && hasShare || pool.settings.highAvailability?.slotsPath != nil
+            report.add(check, all: Evidence.findings(of: pool.highAvailability, among: members, isExpected: isExpected))
+        } catch {
+            report.add(check, Finding(error, code: "pool-silent"))
+        }
     }
 
     func nextName() -> String {

@@ -5,13 +5,15 @@ import PoolModel
 /// The parts of the pool that one run tests.
 struct SelfTestScope: Sendable {
     let servers: [ServerDocument]
-    /// The members that run no guest, such as a witness. Only a test of all servers has them.
+    /// The members that get no guest, such as a witness. The short form has those that are down, and a test of named servers has none.
     let bystanders: [ServerDocument]
     let repositories: [RepositoryDocument]
     let networks: [NetworkDocument]
     /// Nil if the run makes no backup.
     let targets: [BackupTargetDocument]?
     let fillMebibytes: Int
+    /// Whether the run checks high availability, which belongs to no part that a request can name.
+    let hasProtection: Bool
 
     init(_ request: SelfTestRequest, _ client: PoolClient) async throws {
         let isShort: Bool = request.short == true
@@ -29,7 +31,10 @@ struct SelfTestScope: Sendable {
         }
         let vaults: [BackupTargetDocument] = try await client.readAll(BackupAPI.listBackupTargets).elements
         self.servers = servers
-        bystanders = isShort || request.servers?.isEmpty == false ? [] : members.filter { !$0.runsGuests }
+        let others: [ServerDocument] = members.filter { member in !servers.contains { $0.id == member.id } }
+        bystanders = request.servers?.isEmpty == false ? [] : others.filter { !isShort || !$0.isActive }
+        let lists: [[String]?] = [request.servers, request.repositories, request.networks, request.targets]
+        hasProtection = lists.allSatisfy { $0?.isEmpty != false }
         repositories = chosen(stores, request.repositories, \.name)
         networks = chosen(nets, request.networks, \.name)
         let ordered: [BackupTargetDocument] = vaults.filter(\.takesTestBackups) + vaults.filter { !$0.takesTestBackups }

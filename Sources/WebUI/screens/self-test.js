@@ -34,6 +34,7 @@ const KINDS = {
   disk: "Disk",
   snapshot: "Snapshot and rollback",
   backup: "Backup and restore",
+  protection: "High availability",
   fence: "Watchdog and restart",
   cleanup: "Removal of the test's objects",
 };
@@ -121,6 +122,7 @@ function Tests() {
   const parts = useReading(readParts, "parts").value;
   const test = list.value?.tests[0];
   const isRunning = test?.status === "running";
+  const silent = isRunning ? undefined : list.value?.silentServers;
   const readAgain = () => setReads((former) => former + 1);
   useEffect(() => {
     const timer = setInterval(readAgain, isRunning ? PAUSE.running : PAUSE.idle);
@@ -159,6 +161,7 @@ function Tests() {
       <${ProblemBox} problem=${problem ?? list.problem} isAnswer />
     <//>
     ${isResetting && html`<${ResetDialog} servers=${servers} onBegun=${readAgain} onClose=${() => setIsResetting(false)} />`}
+    ${silent && html`<p role="alert">A newer result may exist, because not all servers have answered: ${silent.join(", ")}.</p>`}
     ${test && html`<${Result} test=${test} onCancel=${cancel} />`}
   `;
 }

@@ -58,6 +58,31 @@ struct AuditTests {
             ], "reads are left out")
     }
 
+    private struct IdleDesk: SelfTestPort {
+        var last: SelfTestDocument? { nil }
+
+        func begin(_ request: SelfTestRequest, on name: String) -> SelfTestDocument? {
+            SelfTestDocument(id: "1", server: name, isSimulated: true, startedAt: APITime(milliseconds: 0))
+        }
+
+        func cancel() -> SelfTestDocument? { nil }
+        func isShared(folder: String) async -> Bool? { nil }
+
+        func take(_ step: SelfTestStepRequest.Step, of test: String) async throws(APIRefusal) -> SelfTestStepDocument {
+            SelfTestStepDocument(boot: "")
+        }
+    }
+
+    @Test("the one line of a self-test names the server that it resets")
+    func recordsFence() async throws {
+        let scene = try await Scene(audit: audit.logger, selfTests: IdleDesk())
+
+        for body in ["{}", #"{"fence": "beta"}"#] { _ = try await scene.send("POST", "/v1/pool/self-tests", body) }
+
+        let line = "accepted account=operator/admin address=unknown request=beginSelfTest path=/v1/pool/self-tests"
+        #expect(audit.lines == [line, "\(line) fence=beta"])
+    }
+
     @Test("the line of a change for the next start names the disk that it attaches")
     func recordsSavedDisk() async throws {
         let storage = try await StorageScene(try await Scene(audit: audit.logger, volumes: FakeVolumes()))

@@ -24,10 +24,14 @@ package struct SelfTestRequest: APIObject {
 
 package struct SelfTestListDocument: APIObject {
     package var tests: [SelfTestDocument]
+    package var silentServers: [String]?
 
     package static let schema: SchemaNotes = SchemaNotes(
         "SelfTestList", "The self-tests that the servers remember.",
-        [Field("tests", "A test that is running, and then the others, the newest first.")])
+        [
+            Field("tests", "A test that is running, and then the others, the newest first."),
+            Field("silentServers", "The servers that have not answered, and may have a newer test. Absent if all have answered."),
+        ])
 
     package init(tests: [SelfTestDocument]) { self.tests = tests }
 }
@@ -75,7 +79,7 @@ package struct SelfTestDocument: APIObject {
 
 package struct SelfTestCheckDocument: APIObject {
     package enum Kind: String, Sendable, CaseIterable {
-        case server, start, migration, network, reach, repository, disk, snapshot, backup, fence, cleanup
+        case server, start, migration, network, reach, repository, disk, snapshot, backup, protection, fence, cleanup
     }
 
     package enum Status: String, Sendable, CaseIterable {
@@ -139,12 +143,14 @@ package struct SelfTestStepRequest: APIObject {
 
     package var test: String
     package var step: String
+    package var folder: String?
 
     package static let schema: SchemaNotes = SchemaNotes(
-        "SelfTestStep", "A step of the test of fencing.",
+        "SelfTestStep", "A step of a self-test on one server.",
         [
             Field("test", "The identifier of the test. `stall` is refused unless the server runs only a guest of this test."),
             Field("step", .words(Step.allCases.map(\.rawValue)), "`stall` stops the lease holder, and `resume` lets it continue."),
+            Field("folder", "The folder of a repository, about which the answer has `isShared`."),
         ])
 
     package init(_ step: Step, of test: String) {
@@ -155,9 +161,14 @@ package struct SelfTestStepRequest: APIObject {
 
 package struct SelfTestStepDocument: APIObject {
     package var boot: String
+    package var isShared: Bool?
 
     package static let schema: SchemaNotes = SchemaNotes(
-        "SelfTestStepResult", "The server that has taken a step.", [Field("boot", .uuid, "The identifier of its present boot.")])
+        "SelfTestStepResult", "The server that has taken a step.",
+        [
+            Field("boot", .uuid, "The identifier of its present boot."),
+            Field("isShared", "Whether `folder` is on a file system for several servers, such as NFS. Absent if that is unknown."),
+        ])
 
     package init(boot: String) { self.boot = boot }
 }

@@ -30,8 +30,8 @@ package enum SelfTestAPI {
 
     package static var takeSelfTestStep: Endpoint<SelfTestStepRequest, SelfTestStepDocument> {
         Endpoint(
-            .post, "/v1/pool/self-tests/steps", for: .administrator, "Takes one step of the test of fencing on this server.",
-            "The server that runs the test sends this request to the server that it resets. Only servers may send it.",
+            .post, "/v1/pool/self-tests/steps", for: .administrator, "Takes one step of a self-test on this server.",
+            "The server that runs the test sends this request to the server that it resets or asks. Only servers may send it.",
             kind: .other, problems: [.forbidden, .conflict])
     }
 }

@@ -60,8 +60,17 @@ extension AuditLog {
     func recordUnlessWritten(_ routed: RoutedRequest, by principal: Principal) {
         let (operation, request) = (routed.route.declaration, routed.request)
         guard operation.method != "GET", operation.kind != .read, !request.commits.hasCommit else { return }
-        guard operation.request != FileBytes.self else { return }
+        guard operation.request != FileBytes.self, operation.request != SelfTestRequest.self else { return }
         record("accepted", ["account": principal.word, "address": request.host, "request": request.operation, "path": request.path])
+    }
+
+    /// Records the beginning of a self-test.
+    ///
+    /// - Parameter server: the server that the test resets.
+    func recordSelfTest(resetting server: String?, by principal: Principal, _ request: APIRequest) {
+        record(
+            "accepted",
+            ["account": principal.word, "address": request.host, "request": request.operation, "path": request.path, "fence": server])
     }
 
     /// Records a part of an upload before its first byte. The bytes stay also if the request breaks off.

@@ -50,6 +50,7 @@ enum OpenAPIExample {
         "SelfTestRequest.fence", "SelfTestRequest.noBackup", "SelfTest.endedAt", "SelfTestCheck.from", "SelfTestCheck.repository",
         "SelfTestCheck.network", "SelfTestCheck.target", "SelfTestCheck.milliseconds", "SelfTestCheck.writeMicroseconds",
         "SelfTestCheck.mebibytesPerSecond", "SelfTestCheck.code", "SelfTestCheck.cause", "SelfTestCheck.remedy",
+        "SelfTestList.silentServers", "SelfTestStep.folder", "SelfTestStepResult.isShared",
         "CreateRepository.source", "ChangeRepository.source", "StorageSource.portals", "StorageSource.user", "StorageSource.secret",
         "StorageSearch.path", "StorageSearch.local", "ServerOffers.fault", "ServerOffers.cause", "StorageOffer.detail",
         "StorageOffer.paths", "StorageConnection.fault", "StorageConnection.cause", "Repository.portals", "Repository.connections",

@@ -21,22 +21,32 @@ struct SelfTestHandlers: Handlers {
     private struct Setting: Sendable {
         /// The servers that are up and are no witnesses.
         let servers: [Server]
+        /// All servers that can have a result.
+        let keepers: [Server]
         let own: ServerID
 
         init(_ state: PoolView, _ context: AnswerContext) {
-            servers = state.activeServers.filter { !$0.isWitness && $0.isSessionOpen && $0.isReachable }
+            keepers = state.activeServers.filter { !$0.isWitness }
+            servers = keepers.filter { $0.isSessionOpen && $0.isReachable }
             own = context.answeredBy
         }
     }
 
     func beginSelfTest(_ request: APIRequest, _ wanted: SelfTestRequest) async throws(APIRefusal) -> Reply<SelfTestDocument> {
+        let caller: Caller = try await callers.caller(of: request)
+        let reply: Reply<SelfTestDocument> = try await begin(request, wanted)
+        api.audit.recordSelfTest(resetting: wanted.fence, by: caller.principal, request)
+        return reply
+    }
+
+    private func begin(_ request: APIRequest, _ wanted: SelfTestRequest) async throws(APIRefusal) -> Reply<SelfTestDocument> {
         try Self.check(wanted)
         let read: Reading<Setting> = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
             try Self.check(wanted, in: state)
             return Setting(state, context)
         }
         let setting: Setting = read.document
-        if let other = await tests(setting).first(where: \.isRunning) { throw Self.busy(on: other.server) }
+        if let other = await list(setting).tests.first(where: \.isRunning) { throw Self.busy(on: other.server) }
         // A server cannot watch its own reset.
         let able: [Server] = setting.servers.filter { $0.name.text != wanted.fence }
         guard let runner = able.first(where: { $0.id == setting.own }) ?? able.first else { throw Self.withoutRunner }
@@ -51,13 +61,13 @@ struct SelfTestHandlers: Handlers {
     func listSelfTests(_ request: APIRequest) async throws(APIRefusal) -> Reply<SelfTestListDocument> {
         let isLocal: Bool = try RequestValues.isSet("local", request)
         let read: Reading<Setting> = try await setting(of: request)
-        return Reply(SelfTestListDocument(tests: isLocal ? ownTests : await tests(read.document)), read)
+        return Reply(isLocal ? SelfTestListDocument(tests: ownTests) : await list(read.document), read)
     }
 
     func cancelSelfTest(_ request: APIRequest) async throws(APIRefusal) -> Reply<SelfTestDocument> {
         let read: Reading<Setting> = try await setting(of: request)
         if let test = api.selfTests?.cancel() { return Reply(test, read) }
-        let running: SelfTestDocument? = await tests(read.document).first(where: \.isRunning)
+        let running: SelfTestDocument? = await list(read.document).tests.first(where: \.isRunning)
         guard let runner = read.document.servers.first(where: { $0.name.text == running?.server && $0.id != read.document.own }) else {
             throw Self.notRunning
         }
@@ -74,7 +84,9 @@ struct SelfTestHandlers: Handlers {
                 .forbidden, cause: "Only a server of the pool may send this request.", remedy: "Begin a self-test with `fence` instead.")
         }
         let read: Reading<Setting> = try await setting(of: request)
-        return Reply(try await desk.take(step, of: wanted.test), read)
+        var result: SelfTestStepDocument = try await desk.take(step, of: wanted.test)
+        if let folder: String = wanted.folder { result.isShared = await desk.isShared(folder: folder) }
+        return Reply(result, read)
     }
 
     // MARK: Other servers
@@ -85,16 +97,29 @@ struct SelfTestHandlers: Handlers {
         try await reads.look(request, .stale) { state, context throws(APIRefusal) in Setting(state, context) }
     }
 
-    private func tests(_ setting: Setting) async -> [SelfTestDocument] {
+    private func list(_ setting: Setting) async -> SelfTestListDocument {
         let path: String = SelfTestAPI.listSelfTests.path(query: ["local": "true"])
         var all: [SelfTestDocument] = ownTests
-        await withTaskGroup(of: SelfTestListDocument?.self) { group in
+        var heard: Set<ServerID> = [setting.own]
+        await withTaskGroup(of: (ServerID, SelfTestListDocument?).self) { group in
             for server in setting.servers where server.id != setting.own {
-                group.addTask { Self.document(in: await self.api.monitoring.members?.read(path, from: MemberDocument(server))) }
+                group.addTask {
+                    let answer: [UInt8]? = await self.api.monitoring.members?.read(path, from: MemberDocument(server))
+                    let list: SelfTestListDocument? = Self.document(in: answer)
+                    return (server.id, list)
+                }
             }
-            for await list in group { all += list?.tests ?? [] }
+            for await (server, list) in group {
+                guard let list else { continue }
+                all += list.tests
+                heard.insert(server)
+            }
         }
-        return all.sorted { $0.isRunning == $1.isRunning ? $0.startedAt > $1.startedAt : $0.isRunning }
+        var whole: SelfTestListDocument = SelfTestListDocument(
+            tests: all.sorted { $0.isRunning == $1.isRunning ? $0.startedAt > $1.startedAt : $0.isRunning })
+        let silent: [String] = setting.keepers.filter { !heard.contains($0.id) }.map(\.name.text).sorted()
+        if !silent.isEmpty { whole.silentServers = silent }
+        return whole
     }
 
     private func pass(_ body: [UInt8], to path: String, of server: Server) async throws(APIRefusal) -> SelfTestDocument {

@@ -32,9 +32,10 @@ has_ended() {
 result() { value "$1" <"$work/result"; }
 # ends STATUS EXIT: waits for the end of the test, which must have this status. The command must have this exit status.
 ends() {
-  local status=0
+  local status
   pause=10 until_true $((4 * PATIENCE)) has_ended
-  pool pool self-test --last >"$work/page" || status=$?
+  # Status 4 means that a busy server has not answered in time.
+  pause=5 until_true "$PATIENCE" 'status=0; pool pool self-test --last >"$work/page" || status=$?; [ $status != 4 ]'
   cat "$work/page"
   [ "$(result 'd["status"]') $status" = "$1 $2" ]
 }

@@ -65,21 +65,32 @@ struct PoolSelfTestCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await ClientSession.run(options) { client, console in
-            var test: SelfTestDocument = try await choose(client)
+            let list: SelfTestListDocument? = last ? try await client.call(SelfTestAPI.listSelfTests) : nil
+            var test: SelfTestDocument = try await choose(client, from: list)
+            // The pool runs one test at a time, so none is newer than a running one.
+            let silent: [String] = test.isRunning ? [] : list?.silentServers ?? []
             if !wait.noWait, test.isRunning {
                 let farewell: String = "The self-test continues. `ovm pool self-test --last` follows it, and `--cancel` ends it."
                 test = try await Interruption.explained(by: farewell) { [test] in try await follow(test, client) }
             }
             try console.show(test) { SelfTestText(test) }
             let isAsWanted: Bool = cancel || test.isRunning || test.status == SelfTestDocument.Status.passed.rawValue
+            if !silent.isEmpty {
+                Console.complain(
+                    """
+                    A newer result may exist, because not all servers have answered: \(silent.joined(separator: ", ")). Repeat the command \
+                    when they are back.
+                    """)
+            }
             guard isAsWanted else { throw ExitCode(1) }
+            guard silent.isEmpty else { throw ExitCode(4) }
         }
     }
 
-    private func choose(_ client: PoolClient) async throws -> SelfTestDocument {
+    private func choose(_ client: PoolClient, from list: SelfTestListDocument?) async throws -> SelfTestDocument {
         if cancel { return try await client.call(SelfTestAPI.cancelSelfTest) }
-        if last {
-            if let test = try await client.call(SelfTestAPI.listSelfTests).tests.first { return test }
+        if let list {
+            if let test = list.tests.first { return test }
             Console.complain("No server that answers has run a self-test. To begin one, run `ovm pool self-test`.")
             throw ExitCode(1)
         }
