@@ -23,6 +23,18 @@ prepare_parts() {
     has_network shop'
 }
 
+clocks_are_right() {
+  local id
+  for id in $servers; do
+    pool server show "xen$id" -o json >"$work/server" && fails grep clock-wrong "$work/server" || return 1
+  done
+}
+# The fault of a wrong clock would fail the test. It outlasts the correction, which can also cause it for one report of a server.
+corrects_clocks() {
+  on_both set_clock
+  until_true "$PATIENCE" 'clocks_are_right && sleep 15 && clocks_are_right'
+}
+
 # begins OPTIONS. The client would ask twice a second, which is too much for emulated servers.
 begins() { pool pool self-test --no-wait "$@"; }
 has_ended() {
@@ -67,7 +79,7 @@ becomes_clean() { pause=10 until_true "$PATIENCE" is_clean; }
 
 part_sound() {
   needs "a sound pool passes" '
-    on_both set_clock
+    corrects_clocks
     begins --short --network shop --repository vms --no-backup
     ends passed 0
     for id in $servers; do has kind=start server=xen$id status=passed "milliseconds=[1-9].*"; done
@@ -127,7 +139,7 @@ part_faults() {
     mounts 2 copy$round $twin
     until_true $PATIENCE "is_seen $half 1"'
   needs "the test fails" '
-    on_both set_clock
+    corrects_clocks
     helper_mode 644
     begins --short --network shop,cut,narrow,lone --repository $twin,$half --no-backup
     spoils "$store/three/$half"
@@ -188,7 +200,7 @@ part_whole() {
     mkdir -p "$SHARE/target"
     pool backup target ls | grep safe || pool backup target add safe /host/target --compression off --sheet "$work/sheet$round"
     boot_of_guest >"$work/boot"
-    on_both set_clock
+    corrects_clocks
     begins --short --network xenbr0 --repository vms --target safe
     ends passed 0
     has kind=backup target=safe status=passed'
