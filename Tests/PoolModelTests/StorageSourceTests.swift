@@ -33,8 +33,28 @@ import Testing
         "no part can be an option or a separator",
         arguments: [
             "nfs://-o/a", "nfs://a,b/c", "nfs://a/b,soft", "nfs://a/../b", "smb://u:p@a/b", "smb://a/b\nc", "san:-f", "iscsi://a,a",
+            "smb://a/b,\u{301}ro", "smb://a/b\\..", "smb://a/b\"", "smb://a/b\u{9B}",
         ])
     func hostile(address: String) { #expect(StorageSource(address: address)?.fault == Message.sourceAddressInvalid) }
+
+    @Test(
+        "a share or an export can have any name, which an agent of format 1 does not get",
+        arguments: ["smb://a/Données", "smb://a/R&D", "smb://a/Backup (old)/-x", "smb://a/共有", "nfs://a/vol/café", "nfs://[::1]/vol:1"])
+    func anyName(address: String) throws {
+        let source = try #require(StorageSource(address: address))
+        let plain = try #require(StorageSource(address: "smb://a/iso$/old disks"))
+        let repository = RepositoryReference.numbered(RepositoryID(1))
+
+        #expect(source.description == address && source.faultOfConnection == nil)
+        #expect(PoolCommand.repository(repository, .source(source)).minimumFormat == 2)
+        #expect(PoolCommand.repository(repository, .source(plain)).minimumFormat == 1)
+    }
+
+    @Test("a key of Ceph loses the spaces around it, and a password keeps them")
+    func spaces() {
+        #expect(StorageSource(address: "ceph://a/vms", user: "ovm", secret: " AQ== \t")?.secret == "AQ==")
+        #expect(StorageSource(address: "smb://a/iso", user: "ovm", secret: " a ")?.secret == " a ")
+    }
 
     @Test("a key of Ceph adds no option of the kernel")
     func key() throws {

@@ -97,6 +97,23 @@ struct MountTests {
         #expect(SystemFile.names(in: filer.folder.path + "/run/mounts", limit: 9).isEmpty)
     }
 
+    /// The output and the exit status are those of smbclient 4.17.
+    @Test("a scan lists shares with any name, also at an IPv6 address")
+    func listsShares() throws {
+        let filer = try StandInFiler()
+        let lines = [
+            "Disk|Données|", "Disk|R&D|a|b", "Disk|Backup (old)|", "Disk|a,b|", "IPC|IPC$|",
+            "::1 is an IPv6 address -- no workgroup available",
+        ]
+        for name in ["usr", "usr/bin"] { mkdir("\(filer.folder.path)/\(name)", 0o700) }
+        write("#!/bin/sh\necho '\(lines.joined(separator: "\n"))'; exit 1\n", to: filer.folder.path + "/usr/bin/smbclient")
+        chmod(filer.folder.path + "/usr/bin/smbclient", 0o700)
+
+        let listed = try filer.connector.scan(StorageSource(kind: .smb, hosts: ["[::1]"], path: ""))
+
+        #expect(listed.map(\.address) == ["Backup (old)", "Données", "R&D", "a,b"].map { "smb://[::1]/\($0)" })
+    }
+
     @Test("NFS 4.2 is not used if no test file proves it, neither for a new mount nor through that of an operator")
     func provesVersion() throws {
         let filer = try StandInFiler()

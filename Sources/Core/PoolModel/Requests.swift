@@ -144,6 +144,9 @@ extension PoolCommand {
         case .restore(.test(_, let definition, _)) where definition.requirements.interfaces.omitGateways: 2
         case .restore(.replace(_, let change, _, _)) where change.requirements.interfaces.omitGateways: 2
         case .network(.report(_, let ports, _)) where ports.contains(where: { !$0.leased.isEmpty }): 2
+        case .addRepository(let definition): definition.source?.minimumFormat ?? 1
+        case .repository(_, .source(let source)): source.minimumFormat
+        case .backup(.putTarget(let target, _)): target.access.source?.minimumFormat ?? 1
         case .restore(.create(let creation, let details)): ([creation] + details).map(\.minimumFormat).max() ?? 1
         default: newVolumes.contains { $0.origin.lineage != nil } ? 2 : 1
         }

@@ -27,7 +27,10 @@ extension StorageSource {
         // NFS 4 can export its root.
         if scheme.kind == .nfs && !tail.isEmpty || scheme.kind == .smb && !path.isEmpty { path = "/" + path }
         let hosts = list.split(separator: ",", omittingEmptySubsequences: false).map { String($0) }
-        self.init(kind: scheme.kind, hosts: hosts + portals, path: path, user: user, secret: secret, version: chosen ?? "")
+        // A key of Ceph is Base64, so a space around it is from copying. A password keeps its spaces.
+        let words: [Substring] = secret.split(whereSeparator: \.isWhitespace)
+        let meant: String = scheme.kind == .ceph && words.count == 1 ? String(words[0]) : secret
+        self.init(kind: scheme.kind, hosts: hosts + portals, path: path, user: user, secret: meant, version: chosen ?? "")
     }
 
     /// The address with the version of NFS, if the source has one.
@@ -67,8 +70,17 @@ extension StorageSource {
         guard path.utf8.count <= Self.textBytes, StoragePath.isAbsolute(path), path == StoragePath.normalized(path),
             !StoragePath.climbs(path)
         else { return false }
-        let names = path.split(separator: "/")
-        return (kind == .nfs || !names.isEmpty) && names.allSatisfy { BackupAddress.isWord($0, "._-+=@$ ") }
+        // mount.cifs writes the path into its list of options, and a backslash separates folders there.
+        return (kind == .nfs || path != "/") && hasPrintablePath && !path.utf8.contains { ",?\\\"".utf8.contains($0) }
+    }
+
+    /// Whether the path has no control character.
+    package var hasPrintablePath: Bool { path.unicodeScalars.allSatisfy { $0.value >= 0x20 && !(0x7F...0x9F).contains($0.value) } }
+
+    /// An agent of format 1 accepts only ASCII letters, digits and a few signs in the path of an export or a share.
+    var minimumFormat: Int {
+        guard kind.repositoryKind.hasFiles, hasValidPath else { return 1 }
+        return path.split(separator: "/").allSatisfy { BackupAddress.isWord($0, "._-+=@$ ") } ? 1 : 2
     }
 
     private var hasValidCredentials: Bool {

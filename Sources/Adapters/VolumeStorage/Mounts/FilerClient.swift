@@ -119,7 +119,10 @@ struct FilerClient {
         var arguments = ["-s", "/dev/null", "-g", "-L", bareHost]
         arguments += file.map { ["-A", $0] } ?? ["-N"]
         if let port { arguments += ["-p", port] }
-        return try run("/usr/bin/smbclient", of: "smbclient", arguments).split(separator: "\n").compactMap { line -> String? in
+        // After the list of an IPv6 address, smbclient fails because it cannot ask for workgroups there.
+        let list: String = try run(
+            "/usr/bin/smbclient", of: "smbclient", arguments, harmlessEnd: "IPv6 address -- no workgroup available\n")
+        return list.split(separator: "\n").compactMap { line -> String? in
             let fields = line.split(separator: "|")
             return fields.count >= 2 && fields[0] == "Disk" && !fields[1].hasSuffix("$") ? "/\(fields[1])" : nil
         }
@@ -145,8 +148,11 @@ struct FilerClient {
         return path
     }
 
+    /// - Parameter harmlessEnd: the last words of an output that is complete despite the exit status.
     @discardableResult
-    private func run(_ program: String, of debianPackage: String, _ arguments: [String]) throws(ConnectionFailure) -> String {
+    private func run(_ program: String, of debianPackage: String, _ arguments: [String], harmlessEnd: String? = nil)
+        throws(ConnectionFailure) -> String
+    {
         let path = settings.filerPrograms + program
         guard SystemFile.exists(path) else { throw ConnectionFailure(fault: .clientMissing, detail: debianPackage) }
         var output: [UInt8] = []
@@ -167,7 +173,7 @@ struct FilerClient {
         switch result {
         case .failure(let failure): throw ConnectionFailure(fault: .other, detail: "\(path): \(SystemText.error(failure.code))")
         case .success(let end):
-            guard end.status == 0 else {
+            guard end.status == 0 || harmlessEnd.map({ text.hasSuffix($0) }) == true else {
                 throw Self.failure(saying: end.errors + "\n" + text, about: [device] + arguments.filter { $0.hasPrefix("/") })
             }
             return text

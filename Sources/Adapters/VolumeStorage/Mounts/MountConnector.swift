@@ -92,7 +92,8 @@ struct MountConnector: StorageConnector {
         return Set(paths).sorted().prefix(Self.mostOffers).compactMap { path -> StorageOffer? in
             var found = source
             found.path = path
-            guard !path.isEmpty, found.fault == nil else { return nil }
+            // The list also has a path that the pool cannot mount. The refusal of its address then names the cause.
+            guard !path.isEmpty, path.utf8.count <= PoolLimits.pathBytes, found.hasPrintablePath else { return nil }
             return StorageOffer(address: found.description, caveats: source.kind.takesDisks ? [] : [.noDisks])
         }
     }

@@ -49,7 +49,8 @@ enum SourceWords {
         """,
         .sourceAddressInvalid: """
         The address of the storage is invalid. => Write nfs://HOST/EXPORT, smb://HOST/SHARE, san:WWN or ceph://MONITORS/POOL. Name each \
-        portal or monitor once, with commas between them. NFS can end with ?version=3, 4.1 or 4.2.
+        portal or monitor once, with commas between them. NFS can end with ?version=3, 4.1 or 4.2. A path cannot have a comma, a \
+        question mark, a backslash or a double quote.
         """,
         .sourceAlreadyUsed: """
         The {backups?backup target|repository} "{name}" already uses this storage. => Choose other storage, or another folder of it.
