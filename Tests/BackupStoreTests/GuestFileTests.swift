@@ -109,6 +109,10 @@ struct GuestFileTests {
             return group.volumes(on: ["a": .init(disk: 0, offset: 0), "b": .init(disk: 1, offset: 100)]).first
         }
 
+        let namesakes = ["x", "y"].map {
+            VolumeGroup(Array(text.replacing("vg {", with: "vg {;id = \($0)").replacing(";", with: "\n").utf8))
+        }
+        #expect(namesakes.flatMap { $0.volumes(on: [:], among: namesakes) }.map(\.name) == ["my--vg-root@x", "my--vg-root@y"])
         #expect(volume(text)?.name == "my--vg-root")
         #expect(volume(text)?.locate(3_073)?.place == GuestVolume.Place(disk: 1, offset: 7_269))
         for (right, wrong) in [("\"b\"", "\"c\""), ("striped", "thin"), ("count = 4", "count = \(Int64.max)"), ("size = 2", "size = 0")] {

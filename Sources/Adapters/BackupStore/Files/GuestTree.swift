@@ -117,7 +117,7 @@ struct GuestTree {
         }
         // Nothing tells a disk from an older copy of it.
         for uuid in copied { physical[uuid] = nil }
-        return plain + groups.values.flatMap { $0.volumes(on: physical) }
+        return plain + groups.values.flatMap { $0.volumes(on: physical, among: Array(groups.values)) }
     }
 
     /// The type is empty for all content that has no reader.

@@ -3,7 +3,7 @@ struct VolumeGroup {
     /// Each key repeats the names of its sections, so the keys of a forged text could be 500 times as large as that text.
     private static let keyBytes = 2 << 20
 
-    private let name: String
+    let name: String
     /// The words of each value, by a path such as `physical_volumes/pv0/id`.
     private var values: [String: [String]] = [:]
     private var volumeNames: Set<String> = []
@@ -40,12 +40,16 @@ struct VolumeGroup {
 
     /// The logical volumes, with the names that they have in `/dev/mapper`.
     ///
-    /// - Parameter physical: the beginnings of the physical volumes, by UUID.
-    func volumes(on physical: [String: GuestVolume.Place]) -> [GuestVolume] {
-        volumeNames.sorted().filter { values["logical_volumes/\($0)/status"]?.contains("VISIBLE") == true }.prefix(256).map { volume in
+    /// - Parameters:
+    ///   - physical: the beginnings of the physical volumes, by UUID.
+    ///   - groups: all groups of the guest. If another one has this name, the names of the volumes end with `@` and the group's UUID.
+    func volumes(on physical: [String: GuestVolume.Place], among groups: [VolumeGroup] = []) -> [GuestVolume] {
+        let suffix: String = groups.contains { $0.name == name && $0.identity != identity } ? "@\(identity)" : ""
+        return volumeNames.sorted().filter { values["logical_volumes/\($0)/status"]?.contains("VISIBLE") == true }.prefix(256).map {
+            volume in
             let segments = segments(of: "logical_volumes/\(volume)", physical) ?? []
             let whole = [name, volume].map { $0.replacing("-", with: "--") }.joined(separator: "-")
-            return GuestVolume(name: whole, bytes: segments.reduce(0) { $0 + $1.bytes }, segments: segments)
+            return GuestVolume(name: whole + suffix, bytes: segments.reduce(0) { $0 + $1.bytes }, segments: segments)
         }
     }
 
