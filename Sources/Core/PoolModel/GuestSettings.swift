@@ -157,6 +157,25 @@ package struct CloudInit: Hashable, Sendable {
         return rest.isEmpty && fields.count >= (words[type] == "ssh-ed25519" ? 2 : 3) && fields[0].elementsEqual(words[type].utf8)
     }
 
+    /// Whether sshd can use a line that passes `isPublicKey`. In a line of `known_hosts`, a host has the place of the options.
+    ///
+    /// Only new keys get this check. The pool and its backups may have such a line already.
+    package static func beginsLikeAuthorizedKey(_ line: String) -> Bool {
+        let first: String = line.drop { $0 == " " }.prefix { $0 != " " }.lowercased()
+        let option: Substring = first.prefix { $0 != "," && $0 != "=" }
+        if keyOptions.contains(option.dropFirst(option.hasPrefix("no-") ? 3 : 0)) {
+            // sshd wants each value in straight quotes.
+            return first.firstIndex(of: "=").map { first[$0...].hasPrefix("=\"") } ?? true
+        }
+        return isPublicKey(line.split(separator: " ").prefix(2).joined(separator: " "))
+    }
+
+    /// From "AUTHORIZED_KEYS FILE FORMAT" in sshd(8), without the prefix `no-`.
+    private static let keyOptions: [Substring] = """
+        agent-forwarding cert-authority command environment expiry-time from permitlisten permitopen port-forwarding principals pty \
+        restrict touch-required tunnel user-rc verify-required x11-forwarding
+        """.split(separator: " ")
+
     private static func bytes(ofBase64 text: Substring) -> [UInt8]? {
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
         var bytes = [UInt8]()

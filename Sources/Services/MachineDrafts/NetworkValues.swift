@@ -45,6 +45,14 @@ package enum NetworkValues {
         return texts ?? []
     }
 
+    /// Refuses a line with which nobody could log in. A restore does not ask this, because a backup may have such a line.
+    package static func requireUsable(keys texts: [String]?) throws(APIRefusal) {
+        guard try !keys(texts).allSatisfy(CloudInit.beginsLikeAuthorizedKey) else { return }
+        throw APIRefusal(
+            .badRequest, cause: "An SSH key stands after words that are no options of sshd, as in a line of known_hosts.",
+            remedy: "Use whole lines from a file such as ~/.ssh/id_ed25519.pub.")
+    }
+
     private static func fixed(_ texts: [String]?, gateways: [String]?) throws(APIRefusal) -> [StaticAddress] {
         var fixed = try list(texts, "IP address", most: 2, expected: "an address such as 10.0.0.7 or 10.0.0.7/24") { StaticAddress($0) }
         for gateway in try addresses(gateways, "gateway", most: 2) {

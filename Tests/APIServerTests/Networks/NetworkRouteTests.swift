@@ -30,6 +30,20 @@ import Testing
         try #require(await VirtualMachineName(name).flatMap(scene.gateway.state.machine))
     }
 
+    @Test("a line of known_hosts is no new SSH key")
+    func refusesKnownHost() async throws {
+        let keys = #"["nas \#(Self.key)"]"#
+        let requests = [
+            ("PATCH", "/v1/accounts/ulla/ssh-keys", #"{"add": \#(keys)}"#),
+            ("POST", "/v1/vms", #"{"name": "web", "template": "base", "cloudInit": {"keys": \#(keys)}}"#),
+        ]
+
+        for (method, path, body) in requests {
+            let answer = try await scene.send(method, path, body)
+            #expect(answer.status == 400 && answer.text.contains("known_hosts"), "\(answer.text)")
+        }
+    }
+
     @Test("a machine from a template gets its group's network, an address and the keys of its account, and no seed volume")
     func fromTemplate() async throws {
         _ = try await scene.send("PATCH", "/v1/accounts/ulla/ssh-keys", #"{"add": ["\#(Self.key)"]}"#, as: "ulla")

@@ -186,7 +186,7 @@ enum NetworkWords {
         """,
         .publicKeysInvalid: """
         An SSH key is cut off or is no public key, or the keys exceed the limit of {limit} keys and {bytes} bytes. => Use whole lines \
-        from a file such as ~/.ssh/id_ed25519.pub.
+        from a file such as ~/.ssh/id_ed25519.pub. Convert a public key of PuTTY with `ssh-keygen -i -f FILE`.
         """,
         .rangeIsFull: """
         The range {range} of network {network} has no free address. => Delete a machine of the network, or let an administrator enlarge \

@@ -42,6 +42,7 @@ struct MachineHandlers: Handlers {
     }
 
     func createMachine(_ request: APIRequest, _ wanted: CreateMachineRequest) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
+        try NetworkValues.requireUsable(keys: wanted.cloudInit?.keys)
         var guest = try NewGuest(
             interfaces: wanted.interfaces, firewall: wanted.firewall, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
         let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices, cpu: wanted.cpu)

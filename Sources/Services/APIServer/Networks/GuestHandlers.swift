@@ -72,6 +72,7 @@ struct GuestHandlers: Handlers {
     }
 
     func changeCloudInit(_ request: APIRequest, _ wanted: CloudInitRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
+        try NetworkValues.requireUsable(keys: wanted.keys)
         var change = try NetworkValues.change(wanted)
         let caller = try await callers.caller(of: request)
         let usual = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
@@ -96,6 +97,7 @@ struct GuestHandlers: Handlers {
     }
 
     func changeAccountKeys(_ request: APIRequest, _ wanted: ChangeKeysRequest) async throws(APIRefusal) -> Reply<AccountKeysDocument> {
+        try NetworkValues.requireUsable(keys: wanted.add)
         let change = try NetworkValues.change(adding: try NetworkValues.keys(wanted.add), try NetworkValues.keys(wanted.remove))
         return try await writes.write(.account(try References.account(request), .changeKeys(change)), for: request, Self.keys(request))
     }

@@ -43,6 +43,7 @@ struct MachineDraftHandlers: Handlers {
         let name = try MachineReading.name(wanted.name)
         let repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
         let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
+        try NetworkValues.requireUsable(keys: wanted.cloudInit?.keys)
         let asked = try NewGuest(
             interfaces: wanted.interfaces, firewall: nil, cloudInit: wanted.cloudInit, withoutCloudInit: wanted.noCloudInit)
         let caller = try await callers.caller(of: request)
