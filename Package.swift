@@ -114,7 +114,7 @@ let adapters: [Target] = [
     .target(name: "CPages", path: "Sources/C/CPages"),
     module("SystemBasics", layer: "Adapters", mayImport: ["CLinuxFiles"]),
     module("WebPages", layer: "Adapters", mayImport: ["CPages", "OpenSSLTransport", "PoolModel"]),
-    module("OpenSSLTransport", layer: "Adapters", mayImport: ["COpenSSL", "PoolModel", "NIOCore", "NIOTLS"]),
+    module("OpenSSLTransport", layer: "Adapters", mayImport: ["COpenSSL", "PoolModel", "NIOCore", "NIOTLS", "SystemBasics"]),
     module(
         "WireFormat", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore", "Leases", "SwiftProtobuf", "DequeModule"],

@@ -95,6 +95,6 @@ struct ConfigurationCommandTests {
         let outcome = try scene.run("vm", "config", "convert", file)
 
         #expect(outcome.status == 1 && outcome.output.isEmpty)
-        #expect(outcome.errors.hasPrefix("\(file):1:1: The file is larger than 1 MiB."))
+        #expect(outcome.errors.hasPrefix("ovm: \(file) is larger than 1 MiB."))
     }
 }

@@ -24,6 +24,18 @@ struct AgentConfigurationTests {
         }
     }
 
+    @Test("a mark, UTF-16, CRLF and spaces change nothing", arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian])
+    func readsSavedForms(encoding: String.Encoding) throws {
+        try withDirectory { (directory) throws in
+            try Self.usual.write(to: directory)
+            let text = "\u{FEFF}" + (try String(contentsOfFile: directory.configurationFile, encoding: .utf8))
+            let saved = try #require(text.replacing("\n", with: " \r\n").data(using: encoding))
+            try directory.write(Array(saved), to: directory.configurationFile)
+
+            #expect(try AgentConfiguration(directory) == Self.usual)
+        }
+    }
+
     @Test("the written configuration is read back, and only the owner can access the file")
     func roundTrips() throws {
         try withDirectory { (directory) throws in

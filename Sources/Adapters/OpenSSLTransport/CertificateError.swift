@@ -16,6 +16,8 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
     case keyFileUnsafe(path: String, reason: String)
     /// The file system rejected `operation` on `path`.
     case fileFailed(path: String, operation: String, errno: Int32)
+    /// The bytes of `path` are no text.
+    case notText(path: String, cause: String, advice: String)
     /// OpenSSL failed during `operation`. Only a lack of memory or a broken installation can cause this.
     case libraryFailed(operation: String, queue: [OpenSSLFailure])
 
@@ -50,6 +52,8 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
             """
         case .fileFailed(let path, let operation, let errno):
             "The file \(path) cannot be used. `\(operation)` failed: \(SystemErrorText.text(of: errno)). Fix the cause, then try again."
+        case .notText(let path, let cause, let advice):
+            "The file \(path) \(cause). \(advice)"
         case .libraryFailed(let operation, let queue):
             "OpenSSL failed while \(operation)\(queue.clause). Check the free memory and the installation of libssl 3."
         }

@@ -1,5 +1,6 @@
 internal import Glibc
 import PoolModel
+import SystemBasics
 
 /// Reads and writes private files. Other users cannot read them. After a crash a file has its old content or the new one, never a part.
 package enum SecretFile {
@@ -25,9 +26,14 @@ package enum SecretFile {
         try readFile(path, limit: limit, isSecret: true)
     }
 
-    /// Reads a file that may be public.
-    package static func readPublic(_ path: String, limit: Int) throws(CertificateError) -> [UInt8] {
-        try readFile(path, limit: limit, isSecret: false)
+    /// Reads a file that a person may have edited, and returns its text in UTF-8. Otherwise like ``read(_:limit:)``.
+    ///
+    /// - Parameter isSecret: false for a file that everybody may read.
+    package static func readText(_ path: String, limit: Int, isSecret: Bool = true) throws(CertificateError) -> [UInt8] {
+        let bytes: [UInt8] = try readFile(path, limit: limit, isSecret: isSecret)
+        do throws(SavedText.Failure) { return Array(try SavedText.decode(bytes).utf8) } catch {
+            throw .notText(path: path, cause: error.cause, advice: error.advice)
+        }
     }
 
     private static func readFile(_ path: String, limit: Int, isSecret: Bool) throws(CertificateError) -> [UInt8] {
@@ -130,7 +136,7 @@ package enum SecretFile {
 extension PrivateKey {
     /// Reads a key from a PEM file. The file must have mode 0600 or stricter, and belong to the user of this program.
     package convenience init(file path: String) throws(CertificateError) {
-        try self.init(pem: SecretFile.read(path, limit: Self.byteLimit), what: "private key file \(path)")
+        try self.init(pem: SecretFile.readText(path, limit: Self.byteLimit), what: "private key file \(path)")
     }
 
     /// Writes the key as a PEM file of mode 0600, durably and in one step.
@@ -142,7 +148,8 @@ extension PrivateKey {
 extension Certificate {
     /// Reads the first certificate of a PEM file.
     package convenience init(file path: String) throws(CertificateError) {
-        try self.init(pem: SecretFile.readPublic(path, limit: Self.byteLimit * Self.countLimit), what: "certificate file \(path)")
+        try self.init(
+            pem: SecretFile.readText(path, limit: Self.byteLimit * Self.countLimit, isSecret: false), what: "certificate file \(path)")
     }
 
     /// Writes the certificate as a PEM file of mode 0644, durably and in one step.

@@ -31,6 +31,9 @@ static inline int ovm_clone_range(int target, int64_t to, int source, int64_t fr
     return ioctl(target, FICLONERANGE, &range);
 }
 
+/* A new file that is only in memory, and that no child process inherits; memfd_create(2) with MFD_CLOEXEC. */
+static inline int ovm_memory_file(const char *name) { return syscall(SYS_memfd_create, name, 1u); }
+
 /* Copies within the kernel or within the file server; copy_file_range(2). */
 static inline int64_t ovm_copy_file_range(int source, int target, int64_t offset, size_t length) {
     int64_t from = offset, to = offset;

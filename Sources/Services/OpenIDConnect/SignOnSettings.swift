@@ -42,7 +42,7 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
     package init(file path: String) throws(SignOnFailure) {
         let bytes: [UInt8]
         do throws(CertificateError) {
-            bytes = try SecretFile.read(path, limit: Self.longestFile)
+            bytes = try SecretFile.readText(path, limit: Self.longestFile)
         } catch {
             if case .fileFailed(_, _, ENOENT) = error { throw .absent }
             throw .notConfigured(cause: error.message)

@@ -43,6 +43,16 @@ struct StorageNameTests {
             try PublicKeys.read("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNza", file: "id_ed25519")
         }
         #expect(secret?.message.contains(".pub") == true && secret?.message.contains("b3Blb") == false)
+        #expect(try PublicKeys.read("\(key) \n\u{FEFF}from=\"a b\",pty\t\(key)", file: "keys") == [key, "from=\"a b\",pty \(key)"])
+        let causes = [
+            "nas,10.0.0.1 \(key)": "known_hosts", "|1|YQ==|Yg== \(key)": "known_hosts", "@cert-authority * \(key)": "known_hosts",
+            "---- BEGIN SSH2 PUBLIC KEY ----\nAAAA": "ssh-keygen -i", "PuTTY-User-Key-File-3: ssh-ed25519": "private key",
+            "“\(key)”": "curly",
+        ]
+        for (wrong, cause) in causes {
+            let error = #expect(throws: ClientError.self) { try PublicKeys.read(wrong, file: "keys") }
+            #expect(error?.message.contains(cause) == true, "\(wrong)")
+        }
         for wrong in ["", "# nothing\n", "hello world", "ssh-ed25519"] {
             #expect(throws: ClientError.self) { try PublicKeys.read(wrong, file: "keys") }
         }

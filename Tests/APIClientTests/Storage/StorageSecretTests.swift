@@ -8,6 +8,7 @@ struct StorageSecretTests {
         let keyring = "[client.admin]\n\tkey = AA==\n[client.ovm]\n\tkey = BB==\n\tcaps mon = \"profile rbd\"\n"
 
         #expect(StorageSecret.read("[a] b=\r\n", user: "ovm") == "[a] b=")
+        #expect(StorageSecret.read(" a b \n \n", user: "ovm") == " a b ")
         #expect(StorageSecret.read(keyring, user: "ovm") == "BB==")
         #expect(StorageSecret.read(keyring, user: "other") == nil)
         #expect(StorageSecret.read(keyring, user: nil) == nil)

@@ -11,7 +11,7 @@ enum JoinTokenInput {
         if file ?? "-" == "-", let typed = try Console.secret(for: "Token: ") {
             text = typed
         } else {
-            text = try ConfigurationFile.text(file ?? "-")
+            text = try InputFile.text(file ?? "-")
         }
         let token = text.withoutOuterSpaces
         guard !token.isEmpty else {

@@ -1,4 +1,5 @@
 import OpenSSLTransport
+import SystemBasics
 
 /// The page that an operator stores outside the pool. It is enough to get all backups of a target back.
 package enum RecoverySheet {
@@ -32,7 +33,9 @@ package enum RecoverySheet {
     }
 
     /// The key in a file that is a sheet with any white space, or that has only the key. Nil for all other files.
-    package static func key(in text: String) -> String? {
+    package static func key(in saved: String) -> String? {
+        // A key is ASCII, so these quotes are from a word processor.
+        let text: String = saved.filter { !"“”„‘’".contains($0) }
         let lines: [String] = Self.lines(of: text)
         let isSheet: Bool = text.contains(#/RECOVERY\s+SHEET/#)
         // A page may have been wrapped inside the key.
@@ -57,10 +60,5 @@ package enum RecoverySheet {
         return [key].compactMap(\.self) + others.filter { $0 != key }
     }
 
-    private static func lines(of text: String) -> [String] {
-        text.trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline).map {
-            String($0.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
-        }
-        .filter { !$0.isEmpty }
-    }
+    private static func lines(of text: String) -> [String] { SavedText.trimmedLines(of: text).filter { !$0.isEmpty } }
 }

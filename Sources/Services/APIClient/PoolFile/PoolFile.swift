@@ -90,7 +90,7 @@ package struct PoolFile: Codable, Hashable, Sendable {
     package init(path: String) throws(PoolFileError) {
         let bytes: [UInt8]
         do {
-            bytes = try SecretFile.read(path, limit: Self.byteLimit)
+            bytes = try SecretFile.readText(path, limit: Self.byteLimit)
         } catch {
             throw PoolFileError(error, path: path)
         }
@@ -179,6 +179,7 @@ extension PoolFileError {
         case .fileFailed(_, _, ENOENT): self = .notFound(places: [path])
         case .fileFailed(_, _, let errno): self = .unreadable(path: path, cause: String(cString: strerror(errno)))
         case .malformed: self = .malformed(path: path, cause: "it is longer than \(PoolFile.byteLimit) bytes")
+        case .notText(_, let cause, _): self = .malformed(path: path, cause: "it \(cause)")
         case .unsupportedKey, .keyMismatch, .signatureRefused, .chainRefused, .nameRefused, .libraryFailed:
             self = .unreadable(path: path, cause: error.message)
         }

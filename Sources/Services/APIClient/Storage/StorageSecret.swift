@@ -2,7 +2,7 @@
 package enum StorageSecret {
     /// Returns the only line, or the user's key in a keyring. Nil unless there is exactly one.
     package static func read(_ text: String, user: String?) -> String? {
-        let lines = text.split(whereSeparator: \.isNewline)
+        let lines = text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }
         guard lines.count > 1 else { return lines.first.map { String($0) } }
         let headings = user.map { ["[\($0)]", "[client.\($0)]"] }
         var isWanted = false

@@ -9,8 +9,7 @@ enum PasswordPrompt {
     ///
     /// - Throws: `ExitCode`, with the cause on standard error.
     static func read(_ question: String) throws -> String {
-        let typed = isatty(STDIN_FILENO) == 1 ? try Console.secret(for: question) : readLine()
-        guard let typed, !typed.isEmpty else {
+        guard let typed = try InputFile.secretLine(question), !typed.isEmpty else {
             Console.complain("No password was given. Type it at the prompt, or pass it as a line on standard input.")
             throw ExitCode(1)
         }

@@ -1,8 +1,8 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
-import Glibc
 import OpenSSLTransport
+import SystemBasics
 
 /// `ovm account second-factor`
 struct SecondFactorCommand: AsyncParsableCommand {
@@ -79,8 +79,7 @@ struct SecondFactorCommand: AsyncParsableCommand {
 enum SecondFactorPrompt {
     /// - Throws: `ExitCode`, with the cause on standard error.
     static func code(_ question: String = "Code of your authenticator app, or a recovery code: ") throws -> String {
-        let typed = isatty(STDIN_FILENO) == 1 ? try Console.secret(for: question) : readLine()
-        guard let typed, !typed.isEmpty else {
+        guard let typed = try InputFile.secretLine(question)?.withoutOuterSpaces, !typed.isEmpty else {
             Console.complain(
                 "The code of the second factor is missing. Type it at the prompt, or pass it as the next line on standard input.")
             throw ExitCode(1)

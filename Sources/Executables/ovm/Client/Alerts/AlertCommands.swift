@@ -4,6 +4,7 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 import NIOPosix
+import SystemBasics
 
 /// `ovm alert`
 struct AlertCommands: AsyncParsableCommand {
@@ -142,8 +143,7 @@ struct AlertCommands: AsyncParsableCommand {
                 request.mailPassword = try PasswordPrompt.read("Password for the mail server: ")
             }
             if webhook {
-                guard let url = isatty(STDIN_FILENO) == 1 ? try Console.secret(for: "URL of the webhook: ") : readLine(), !url.isEmpty
-                else {
+                guard let url = try InputFile.secretLine("URL of the webhook: ")?.withoutOuterSpaces, !url.isEmpty else {
                     Console.complain("No URL was given. Type it at the prompt, or pass it as a line on standard input.")
                     throw ExitCode.failure
                 }

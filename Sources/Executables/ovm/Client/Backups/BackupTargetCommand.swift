@@ -2,6 +2,7 @@ import APIClient
 import APIDocuments
 import ArgumentParser
 import FoundationEssentials
+import SystemBasics
 
 /// `ovm backup target`
 struct BackupTargetCommand: AsyncParsableCommand {
@@ -57,7 +58,8 @@ struct BackupTargetCommand: AsyncParsableCommand {
             request.readOnly = readOnly ? true : nil
             request.takeOver = takeOver ? true : nil
             request.hostKeys = hostKey.isEmpty ? nil : hostKey
-            (request.caCertificate, request.privateKey) = (try caFile.map(Self.text), try sshKey.map(Self.text))
+            request.caCertificate = try caFile.map(InputFile.pem)
+            request.privateKey = try sshKey.map(InputFile.pem)
             request.compress = compression.map { $0 == .on }
             if accessKey != nil {
                 let known = ProcessInfo.processInfo.environment["AWS_SECRET_ACCESS_KEY"]
@@ -71,7 +73,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
         /// - Parameter isNew: whether the key is for a new target. Nothing may be guessed then.
         func keys(isNew: Bool) throws -> [String] {
             guard let file = keyFile else { return [] }
-            let text: String = try Self.text(of: file)
+            let text: String = try InputFile.text(file)
             let keys: [String] = RecoverySheet.possibleKeys(in: text)
             guard !keys.isEmpty, !isNew || RecoverySheet.key(in: text) != nil else {
                 Console.complain("The file \(file) is no recovery sheet, and does not have exactly one line. Leave only the key in it.")
@@ -93,14 +95,6 @@ struct BackupTargetCommand: AsyncParsableCommand {
                 }
             }
             throw first ?? ExitCode.failure
-        }
-
-        private static func text(of file: String) throws -> String {
-            guard let data = FileManager.default.contents(atPath: file) else {
-                Console.complain("The file \(file) cannot be read. Check its name and its permissions.")
-                throw ExitCode.failure
-            }
-            return String(decoding: data, as: UTF8.self)
         }
     }
 
@@ -141,7 +135,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
         func run() async throws {
             let given = try access.request()
             let keys: [String] = try access.keys(isNew: create)
-            let known = try keys.first ?? (existing ? try PasswordPrompt.read("Key of the target: ") : nil)
+            let known = try keys.first ?? (existing ? try PasswordPrompt.read("Key of the target: ").withoutOuterSpaces : nil)
             let former = sheet.flatMap { SheetFile(path: $0, name: name, address: address).formerKey }
             var request = AddBackupTargetRequest(name: name, address: address, key: known ?? former ?? RecoverySheet.newKey())
             request.accessKeyID = given.accessKeyID

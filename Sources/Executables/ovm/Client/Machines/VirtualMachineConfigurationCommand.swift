@@ -1,7 +1,6 @@
 import APIClient
 import ArgumentParser
 import FoundationEssentials
-import SystemBasics
 import VMConfigFile
 
 /// `ovm vm config`
@@ -44,7 +43,7 @@ struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
         /// Returns the settings of a file as text; nil if the file has an error, which is then on standard error.
         private func check(_ file: String) throws -> String? {
             do {
-                let read = try DomainConfigurationText.parse(bytes: ConfigurationFile.read(file), file: file)
+                let read = try DomainConfigurationText.parse(InputFile.text(file), file: file)
                 let configuration = read.adding(read.xenWarnings)
                 switch output {
                 case .json: return try JSONPrinter.text(of: configuration.json)
@@ -86,7 +85,7 @@ extension VirtualMachineConfigurationCommand {
 
         func run() throws {
             do {
-                let configuration = try DomainConfigurationText.parse(bytes: ConfigurationFile.read(file), file: file)
+                let configuration = try DomainConfigurationText.parse(InputFile.text(file), file: file)
                 let conversion = try configuration.converted(for: reader.reader)
                 try Console.write(data: conversion.text)
                 for warning in conversion.warnings { Console.note(configuration.warningLine(warning) + "\n") }
@@ -107,36 +106,5 @@ extension VirtualMachineConfigurationCommand {
             case .xl: .xl
             }
         }
-    }
-}
-
-/// Reads vm.cfg files.
-enum ConfigurationFile {
-    /// The maximum size of a file. Reading stops there, and the parser rejects the text because it is too long.
-    private static let byteLimit = 1_048_576
-
-    /// Reads a file, or standard input for `-`. From a file that is too long, it returns at least one byte more than the limit.
-    ///
-    /// - Throws: `ExitCode(1)`, with the reason on standard error.
-    static func read(_ path: String) throws -> [UInt8] {
-        do throws(FileStream.Failure) {
-            let file = path == "-" ? .standardInput : try FileStream(reading: path)
-            defer { if path != "-" { file.close() } }
-            return try file.read(upTo: byteLimit + 1)
-        } catch {
-            Console.complain("\(path) cannot be read: \(error.reason).")
-            throw ExitCode(1)
-        }
-    }
-
-    /// Reads a file that will be sent to the pool.
-    ///
-    /// - Throws: `ExitCode(1)`, with the reason on standard error.
-    static func text(_ path: String) throws -> String {
-        guard let text = String(validating: try read(path), as: UTF8.self) else {
-            Console.complain("\(path) is not UTF-8. Convert it, for example with `iconv -f LATIN1 -t UTF-8`.")
-            throw ExitCode(1)
-        }
-        return text
     }
 }

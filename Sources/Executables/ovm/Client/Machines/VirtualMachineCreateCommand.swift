@@ -94,7 +94,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let text = try file.map(ConfigurationFile.text)
+        let text = try file.map(InputFile.text)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             var request = CreateMachineRequest(
                 configuration: text, preferredServers: preferred.names, name: name, autostart: autostart.isOn,

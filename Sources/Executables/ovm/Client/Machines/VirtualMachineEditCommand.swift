@@ -56,10 +56,10 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             guard draft.version == machine.configurationVersion else { throw draft.reportConflict() }
             guard editor.edit(path) else {
                 Console.complain("The editor `\(editor.command)` failed, so nothing was changed. Set EDITOR to another editor.")
-                if file == nil, try ConfigurationFile.text(path) == former { TextEditor.delete(path) } else { draft.explain() }
+                if file == nil, try InputFile.text(path) == former { TextEditor.delete(path) } else { draft.explain() }
                 throw ExitCode(1)
             }
-            let text = try ConfigurationFile.text(path)
+            let text = try InputFile.text(path)
             guard text != former else {
                 TextEditor.delete(path)
                 return try console.confirm(machine, "The configuration of \(machine.name) is unchanged.")

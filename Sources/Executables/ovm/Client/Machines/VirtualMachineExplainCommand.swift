@@ -72,7 +72,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     /// Makes the request for a vm.cfg. The name is then that of the assumed virtual machine.
     private func request(of file: String) throws -> ExplainRequest {
         ExplainRequest(
-            configuration: try ConfigurationFile.text(file), preferredServers: preferred.names, name: name,
+            configuration: try InputFile.text(file), preferredServers: preferred.names, name: name,
             tags: tag.isEmpty ? nil : tag, memoryMiB: memory?.mebibytes, virtualCPUs: vcpus, without: without.names)
     }
 }

@@ -99,7 +99,7 @@ struct CloudInitArguments: ParsableArguments {
     private static func secret(_ name: String, in file: String?, option: String) throws -> String? {
         guard let file else { return nil }
         guard file != "none" else { return "" }
-        let text = try ConfigurationFile.text(file)
+        let text = try InputFile.text(file)
         guard !text.isEmpty else {
             Console.complain("The file with the \(name) is empty. To remove the \(name), write `\(option) none`.")
             throw ExitCode(1)
@@ -108,7 +108,7 @@ struct CloudInitArguments: ParsableArguments {
     }
 
     static func keys(in files: [String]) throws -> [String] {
-        try files.flatMap { try PublicKeys.read(try ConfigurationFile.text($0), file: $0) }
+        try files.flatMap { try PublicKeys.read(try InputFile.text($0), file: $0) }
     }
 }
 

@@ -1,7 +1,6 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
-import FoundationEssentials
 
 /// `ovm pool certificate`
 struct PoolCertificateCommand: AsyncParsableCommand {
@@ -46,19 +45,11 @@ struct PoolCertificateCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
 
         func run() async throws {
-            let request = SetCertificateRequest(chain: try Self.text(of: chain), privateKey: try Self.text(of: key))
+            let request = SetCertificateRequest(chain: try InputFile.pem(chain), privateKey: try InputFile.pem(key))
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let certificate = try await client.setCertificate(request)
                 try console.confirm(certificate, PoolText.sentence(of: certificate))
             }
-        }
-
-        private static func text(of file: String) throws -> String {
-            guard let data = FileManager.default.contents(atPath: file) else {
-                Console.complain("The file \(file) cannot be read. Check its name and its permissions.")
-                throw ExitCode.failure
-            }
-            return String(decoding: data, as: UTF8.self)
         }
     }
 

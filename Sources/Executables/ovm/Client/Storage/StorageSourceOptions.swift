@@ -1,6 +1,7 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
+import Glibc
 
 /// The way to shared storage. No secret is an argument, because other users could see it there.
 struct StorageSourceOptions: ParsableArguments {
@@ -21,15 +22,20 @@ struct StorageSourceOptions: ParsableArguments {
     func request(for address: String) throws -> StorageSourceRequest {
         var source = StorageSourceRequest(address: address, user: user)
         source.portals = iscsi?.split(separator: ",").map { String($0) }
-        source.secret = try Self.secret(of: user, in: passwordFile)
+        source.secret = try Self.secret(of: user, in: passwordFile, isKeyring: address.hasPrefix("ceph://"))
         return source
     }
 
-    static func secret(of user: String?, in file: String?) throws -> String? {
+    /// - Parameter isKeyring: whether a pipe is read to its end. The line after a password may belong to another question.
+    static func secret(of user: String?, in file: String?, isKeyring: Bool = false) throws -> String? {
         guard user != nil || file != nil else { return nil }
-        guard let file, file != "-" else { return try PasswordPrompt.read("Password or key of \(user ?? "the user"): ") }
-        guard let secret = StorageSecret.read(try ConfigurationFile.text(file), user: user) else {
-            Console.complain("The file \(file) has no secret of this user. Use a file with one line, or a keyring with --user.")
+        let path: String = file ?? "-"
+        guard path != "-" || isKeyring && isatty(STDIN_FILENO) != 1 else {
+            return try PasswordPrompt.read("Password or key of \(user ?? "the user"): ")
+        }
+        guard let secret = StorageSecret.read(try InputFile.text(path), user: user) else {
+            let name: String = path == "-" ? "Standard input" : "The file \(path)"
+            Console.complain("\(name) has no secret of this user. Use a file with one line, or a keyring with --user.")
             throw ExitCode(1)
         }
         return secret
