@@ -38,6 +38,8 @@ let package = Package(
         fuzz("EditorFuzz", of: ["VMConfigFile"]),
         module("PoolModel", layer: "Core"),
         part(of: "AgentPorts", layer: "Ports", ["VolumePort", "StorageConnectionPort"], mayImport: ["PoolModel"]),
+        .systemLibrary(name: "CLinuxFiles", path: "Sources/C/CLinuxFiles"),
+        part(of: "SystemBasics", layer: "Adapters", ["SavedText", "FileStream", "String+Spaces"], mayImport: ["CLinuxFiles"]),
         part(
             of: "DiskImages", layer: "Adapters",
             [
@@ -47,8 +49,8 @@ let package = Package(
                 "Descriptors/XMLReader", "Descriptors/XMLElement", "Descriptors/DescriptorFormat", "Descriptors/MachineParts",
                 "Descriptors/OVFDescriptor", "Descriptors/OVFItem", "Descriptors/VMXDescriptor", "Descriptors/VMDKDescriptor",
                 "Descriptors/XVADescriptor", "Descriptors/OracleTemplate", "Descriptors/VirtualBoxSection", "Descriptors/XenCenterSettings",
-                "Descriptors/VMXKeys",
-            ], mayImport: ["AgentPorts", "PoolModel", "VMConfigFile"]),
+                "Descriptors/VMXKeys", "Reading/DeclaredEncoding",
+            ], mayImport: ["AgentPorts", "PoolModel", "SystemBasics", "VMConfigFile"]),
     ]
         + ["TarArchiveFuzz", "XMLFuzz", "VMXFuzz", "XVAFuzz", "OracleTemplateFuzz"].map {
             fuzz($0, of: ["DiskImages", "AgentPorts", "PoolModel"], shared: ["FuzzedPackage.swift"])

@@ -8,7 +8,9 @@ enum VMDKDescriptor {
 
     static func isDescriptor(_ file: ForeignBytes) throws(VolumeError) -> Bool {
         guard file.length <= 128 << 10 else { return false }
-        let start = String(decoding: try file.bytes(at: 0, most: 64), as: UTF8.self).drop { $0.isWhitespace || $0 == "\u{FEFF}" }
+        // The signature is ASCII. Without the other bytes, it is the same after a byte order mark and in UTF-16.
+        let letters: [UInt8] = try file.bytes(at: 0, most: 64).drop { $0 >= 0x80 }.filter { $0 != 0 }
+        let start = String(decoding: letters, as: UTF8.self).drop(while: \.isWhitespace)
         return start.hasPrefix("# Disk Descr") || start.hasPrefix("version=")
     }
 

@@ -19,6 +19,11 @@ struct VMXDescriptor {
     private init(_ folder: PackageFolder) throws(VolumeError) {
         self.folder = folder
         for line in try folder.descriptor.text().split(whereSeparator: \.isNewline) {
+            guard !Self.hasCurlyQuotes(line) else {
+                throw folder.descriptor.refusal(
+                    "has a curly quote in the line that begins with \(PlainText.shown(line.prefix { $0 != "=" }.prefix(60)))",
+                    "Replace the curly quotes around keys and values with straight ones.")
+            }
             guard let setting = Self.setting(in: line) else { continue }
             values[setting.key] = setting.value
             guard values.count <= Self.mostKeys else { throw folder.descriptor.refusal("has too many settings", "Check the file.") }
@@ -31,6 +36,14 @@ struct VMXDescriptor {
         let whole = rest.first == "\"" ? rest.dropFirst().prefix { $0 != "\"" } : rest.prefix { !$0.isWhitespace }
         let value = String(decoding: whole.utf8.prefix(XMLElement.longestText), as: UTF8.self)
         return (line[..<equals].lowercased().filter { !$0.isWhitespace }, PlainText.unescaped(value, after: "|"))
+    }
+
+    /// Whether a word processor has replaced a quote of the syntax. A value between straight quotes may have any others.
+    private static func hasCurlyQuotes(_ line: Substring) -> Bool {
+        guard line.first(where: { !$0.isWhitespace }) != "#" else { return false }
+        let parts: [Substring] = line.split(separator: "\"", maxSplits: 2, omittingEmptySubsequences: false)
+        let syntax: Substring = parts.count == 3 ? parts[0] : line
+        return line.contains("=") && syntax.unicodeScalars.contains { (0x2018...0x201F).contains($0.value) }
     }
 
     private func isOn(_ key: String) -> Bool { ["true", "yes", "1"].contains(values[key]?.lowercased() ?? "") }

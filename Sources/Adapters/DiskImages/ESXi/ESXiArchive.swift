@@ -140,7 +140,9 @@ struct ESXiArchive: ByteSource, Sendable {
         guard found.length <= Self.longestDescriptor else {
             throw Self.refusal(path, "is too large for a descriptor. Export the machine to files instead.")
         }
-        return try ForeignBytes(found, name: path.name).text().split(whereSeparator: \.isNewline).map { String($0) }
+        let lines: [String] = try ForeignBytes(found, name: path.name).text().split(whereSeparator: \.isNewline).map { String($0) }
+        // The archive has these lines in UTF-8.
+        return lines.filter { DeclaredEncoding.name(in: $0.utf8) == nil }
     }
 
     // MARK: The archive

@@ -12,7 +12,7 @@ struct PackageManifest {
         guard manifest.length <= Self.longest else {
             throw manifest.refusal("(the list of checksums in the OVA file) is too large, and is probably damaged", Self.advice)
         }
-        let text = try manifest.text().drop { $0 == "\u{FEFF}" }
+        let text = try manifest.text()
         var entries: [(RunningDigest.Algorithm, String, String)] = []
         for line in text.split(whereSeparator: \.isNewline) where !line.allSatisfy(\.isWhitespace) {
             guard let match = line.wholeMatch(of: #/\s*([A-Za-z0-9-]+)\s*\((.+)\)\s*=\s*([0-9A-Fa-f]+)\s*/#),

@@ -1,4 +1,5 @@
 import AgentPorts
+import SystemBasics
 
 /// The bytes of a file that came from outside, or a part of them. Each access is checked against their number.
 struct ForeignBytes {
@@ -25,16 +26,23 @@ struct ForeignBytes {
         self.source = source
     }
 
-    /// Returns a whole descriptor. Old programs write UTF-16 or Latin-1.
+    /// Returns a whole descriptor. Zeros may fill its last sector.
     func text() throws(VolumeError) -> String {
         guard length <= Self.longestText else { throw refusal("is too large for a descriptor", "Export the machine again.") }
         let all = try bytes(at: 0, count: Int(length))
-        guard all.starts(with: [0xFF, 0xFE]) || all.starts(with: [0xFE, 0xFF]) else {
-            let text = all.prefix { $0 != 0 }
-            return String(validating: text, as: UTF8.self) ?? String(decoding: text.map(UInt16.init), as: UTF16.self)
-        }
-        let fields = Fields(bytes: all, order: all[0] == 0xFF ? .little : .big)
-        return String(decoding: stride(from: 2, to: all.count - 1, by: 2).map { fields.number(at: $0, as: UInt16.self) }, as: UTF16.self)
+        // A single zero can be a half of a letter in UTF-16.
+        let end: Int = stride(from: 0, to: all.count - 1, by: 2).first { all[$0] == 0 && all[$0 + 1] == 0 } ?? all.count
+        let saved: [UInt8] = Array(all[..<end])
+        do throws(SavedText.Failure) {
+            let text: String
+            if let encoding = DeclaredEncoding.name(in: saved) {
+                text = try SavedText.decode(saved, from: encoding)
+            } else {
+                text = try SavedText.decode(saved)
+            }
+            guard !text.utf8.dropLast().contains(0) else { throw SavedText.Failure.notUnicode }
+            return String(decoding: text.utf8.prefix { $0 != 0 }, as: UTF8.self)
+        } catch { throw refusal(error.cause, error.advice) }
     }
 
     /// Reads the place of all headers, while a decompressor is there. It keeps these bytes for later.
