@@ -263,7 +263,9 @@ function PoolRestoreDialog({ target, view, onClose }) {
   const objects = (report?.objects ?? [])
     .map((object) => {
       const task = view.task(object.task);
-      return task?.status === "failed" ? { ...object, status: /** @type {const} */ ("failed"), notes: [task.cause] } : { ...object, isBusy: task && !task.endedAt };
+      if (task?.endedAt && task.status !== "done") return { ...object, status: /** @type {const} */ ("failed"), notes: [task.cause] };
+      // The number of a task is its place in the log. The stream can be behind the answer.
+      return { ...object, isBusy: task ? !task.endedAt : (object.task ?? 0) > view.index };
     })
     .sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
   const action = !report || (report.isDryRun && !isComplete) ? "Preview" : report.isDryRun || !isComplete ? "Restore" : "Done";
