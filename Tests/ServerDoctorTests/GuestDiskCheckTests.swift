@@ -33,6 +33,23 @@ struct GuestDiskCheckTests {
         #expect(result.code == "guest-disk-in-use" && result.detail.contains("md127 from /dev/loop1"))
     }
 
+    @Test(
+        "udev may read a group of the operator whose name begins like those of the pool",
+        arguments: [
+            ("ovm_data-root", "LVM-x", "passed"), ("ovm_thin-home", "LVM-x", "passed"), ("ovm_9f3c01ab5-root", "LVM-x", "passed"),
+            ("ovm_9f3c01ab-web", "LVM-x", "guest-disks-exposed"), ("ovm_thin-253-4", "LVM-ovm_thin-253-4", "guest-disks-exposed"),
+            ("ovm_3600a098038303053-aB3aB3aB3aB3aB3aB3aB3aB3aB3aB3xy", "LVM-x", "guest-disks-exposed"),
+        ])
+    func sparesGroupOfOperator(name: String, uuid: String, word: String) async throws {
+        let fake = try server()
+        for (path, text) in ["dm/name": name, "dm/uuid": uuid, "dev": "253:2"] {
+            try fake.write("sys/class/block/dm-2/\(path)", text + "\n")
+        }
+        try fake.write("run/udev/data/b253:2", "E:ID_FS_TYPE=ext4\n")
+
+        #expect(await fake.words(.guestDisks) == [word])
+    }
+
     @Test("udev must have the rules, and must not have read a guest's disk")
     func findsReads() async throws {
         let fake = try server()

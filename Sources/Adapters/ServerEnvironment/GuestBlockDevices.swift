@@ -63,7 +63,14 @@ package struct GuestBlockDevices {
 
     private func isOwnMapping(_ device: String) -> Bool {
         guard let name: String = mapperName(of: device) else { return false }
-        return name.hasPrefix("ovm.") || name.hasPrefix("ovm_")
+        guard name.hasPrefix("ovm_") else { return name.hasPrefix("ovm.") }
+        // The operator can have a volume group such as `ovm_data`.
+        let rest: [UInt8] = Array(name.utf8.dropFirst(4))
+        let dash: UInt8 = UInt8(ascii: "-")
+        let group: ArraySlice<UInt8> = rest.prefix { $0 != dash }
+        let isGroupOfLUN: Bool = (1...8).contains(group.count) && group.allSatisfy { "0123456789abcdef".utf8.contains($0) }
+        let endsWithUUID: Bool = rest.dropLast(32).last == dash
+        return isGroupOfLUN || endsWithUUID || value(device, "dm/uuid")?.hasPrefix("LVM-ovm_") == true
     }
 
     private func value(_ device: String, _ file: String) -> String? {

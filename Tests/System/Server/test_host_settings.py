@@ -90,6 +90,26 @@ class GuestDisks(unittest.TestCase):
             with self.subTest(name), loop(file, *MARKED) as device:
                 self.assert_hidden(device)
 
+    def hides_mapping(self, name, uuid):
+        """Asks udev about a device of the device mapper, in a sysfs that has only this one."""
+        device = "/sys/devices/virtual/block/dm-0"
+        output = self.on_server([], f"""
+            mount -t tmpfs sys /sys; mkdir -p {device}/dm /sys/class/block; cd {device}; ln -s ../../../../class/block subsystem
+            printf 'MAJOR=253\\nMINOR=0\\nDEVNAME=dm-0\\nDEVTYPE=disk\\n' >uevent; echo {name} >dm/name; echo {uuid} >dm/uuid
+            SYSTEMD_DEVICE_VERIFY_SYSFS=0 udevadm test --action=change {device} 2>&1""")
+        self.assertRegex(output, "DEVNAME=/dev/dm-0")
+        self.assertNotRegex(output, r"55-ovm.rules:\d+:? .*(Invalid|invalid|ignoring)")
+        return bool(re.search("DEVLINKS=.*/dev/ovm-guest-disks/dm-0", output))
+
+    def test_a_group_of_the_operator_may_begin_with_ovm(self):
+        volume = "aB3" * 10 + "xy"
+        uuid = f"LVM-{'g' * 32}{volume}"
+        for name in f"ovm_3600a098038303053-{volume}", f"ovm_eui.00-25-{volume}", *(f"ovm_{'9f3c01ab'[:n]}-web--1" for n in range(1, 9)):
+            self.assertTrue(self.hides_mapping(name, uuid), name)
+        self.assertTrue(self.hides_mapping("ovm_thin-253-4", "LVM-ovm_thin-253-4"))
+        for name in "ovm_data-root", "ovm_vg-swap_1", "ovm_thin-home", "ovm_9f3c01ab5-root", "vg0-root":
+            self.assertFalse(self.hides_mapping(name, uuid), name)
+
     def test_udev_reads_nothing_in_a_cd_drive(self):
         link = self.folder / "cd ä.iso"
         link.symlink_to(self.files["lvm"])
