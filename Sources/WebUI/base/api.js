@@ -97,7 +97,9 @@ export async function request(method, path, { body, query, reason = givenReason,
   if (reason?.trim()) headers["Ovm-Reason"] = String.fromCharCode(...new TextEncoder().encode(reason.trim()));
   // The pool does a repeated write only once, so a lost answer does no harm.
   if (method !== "GET" && !path.startsWith("/session")) headers["Idempotency-Key"] = crypto.randomUUID();
-  const address = `/v1${path}${query ? `?${new URLSearchParams(Object.entries(query))}` : ""}`;
+  // A list repeats its parameter. URLSearchParams writes a space as +, but the pool reads a + as itself.
+  const pairs = Object.entries(query ?? {}).flatMap(([name, values]) => [values].flat().map((one) => [name, String(one)]));
+  const address = `/v1${path}${query ? `?${String(new URLSearchParams(pairs)).replaceAll("+", "%20")}` : ""}`;
   const options = { method, headers, signal, body: body === undefined ? undefined : JSON.stringify(body) };
   let whole;
   for (let attempt = 0; !whole; attempt += 1) {

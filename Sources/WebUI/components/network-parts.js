@@ -43,6 +43,9 @@ export const kindOf = ({ kind, vlan, uplink, bridge }) =>
 export const networkOption = (network) =>
   [network.name, `${network.name} (${network.ranges.map(({ range }) => range).join(", ") || kindOf(network)})`];
 
+/** The word in the field of the gateway for an interface without one. */
+export const NO_GATEWAY = "none";
+
 /**
  * The settings of a new interface.
  * @param {string} [address] @param {string} [gateway]
@@ -50,7 +53,7 @@ export const networkOption = (network) =>
  */
 export const addressWish = (address, gateway) => ({
   ...(listOf(address).length && { addresses: listOf(address) }),
-  ...(listOf(gateway).length && { gateways: listOf(gateway) }),
+  ...(gateway?.trim() === NO_GATEWAY ? { noGateway: true } : listOf(gateway).length && { gateways: listOf(gateway) }),
 });
 
 /**
@@ -63,10 +66,11 @@ export function AddressFields({ network, bind }) {
     : network.ranges.length ? "a free address of the range" : `DHCP, because ${network.name} has no range`;
   const example = network?.ranges.length ? "" : "10.0.0.7/24";
   const hasGateway = network?.ranges.some(({ gateway }) => gateway);
+  const help = hasGateway ? `Empty: the router of the range. Type ${NO_GATEWAY} for no gateway.` : "Only with an address.";
   return html`
     <div class="pair">
       <${Field} label="Address" placeholder=${example} help=${`Empty: ${source}.`} ...${bind("address")} />
-      <${Field} label="Gateway" help=${hasGateway ? "Empty: the router of the range." : "Only with an address."} ...${bind("gateway")} />
+      <${Field} label="Gateway" help=${help} ...${bind("gateway")} />
     </div>
   `;
 }

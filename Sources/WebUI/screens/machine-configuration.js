@@ -96,6 +96,11 @@ function Text({ machine, detail, canAct }) {
         </pre>
       `}
       ${text && isOn && html`<p class="note">This text takes effect at the next start.</p>`}
+      ${detail?.nextStart?.warnings?.map((warning) => html`
+        <p class="note" key=${warning.message}>
+          Line ${warning.line} of the text for the next start: ${warning.message}
+        </p>
+      `)}
       ${detail?.warnings?.map((warning) => html`
         <p class="note" key=${warning.message}>
           Line ${warning.line}: ${warning.message}

@@ -7,7 +7,9 @@ import { mayAct, useSession } from "../base/session.js";
 import { Button, Card, IconButton, ProblemBox } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
-import { AddressFields, Notes, addressWish, describeRule, networkOption, usable, useNetworks } from "../components/network-parts.js";
+import {
+  AddressFields, NO_GATEWAY, Notes, addressWish, describeRule, networkOption, usable, useNetworks,
+} from "../components/network-parts.js";
 import { NextStartCheck, nextStartQuery } from "../components/next-start.js";
 import { Table } from "../components/table.js";
 import { isPlaced } from "./edit-requests.js";
@@ -60,17 +62,20 @@ function ChangeDialog({ machine, entry, position, onClose }) {
   const isAdministrator = mayAct(useSession(), "administrator");
   const { value, problem } = useNetworks();
   const network = value?.find(({ name }) => name === entry.bridge);
-  const { addresses = [], gateways = [], sharedAddresses = [], vlans = [], ownAddress = false, unplugged = false } = entry;
+  const { addresses = [], sharedAddresses = [], vlans = [], ownAddress = false, unplugged = false, noGateway = false } = entry;
+  const gateways = noGateway ? [NO_GATEWAY] : (entry.gateways ?? []);
   const wasTrusted = entry.filter === "trusted";
   const submit = (/** @type {Form} */ form) => {
     const [own, routers, shared] = ["address", "gateway", "shared"].map((name) => listOf(form.get(name)));
     const isChanged = String([own, routers]) !== String([addresses, gateways]) || form.has("range");
     // An interface without a gateway of its own follows the gateway of the range.
     const usual = network?.ranges.flatMap(({ gateway }) => gateway ?? []) ?? [];
+    const wantsNone = String(routers) === NO_GATEWAY;
     /** @type {API.ChangeInterface} */
     const body = {
       addresses: isChanged ? own : undefined,
-      gateways: isChanged ? without(routers, own.length ? usual : gateways) : undefined,
+      gateways: isChanged && !wantsNone ? without(routers, own.length ? usual : gateways) : undefined,
+      noGateway: wantsNone === noGateway ? undefined : wantsNone,
       addSharedAddresses: without(shared, sharedAddresses),
       removeSharedAddresses: without(sharedAddresses, shared),
       trusted: isAdministrator && form.has("trusted") !== wasTrusted ? !wasTrusted : undefined,

@@ -161,7 +161,7 @@ export function MachinesScreen() {
     text: query.get("q") ?? "",
     server: query.get("server") ?? "",
     status: query.get("status") ?? "",
-    tag: query.get("tag") ?? "",
+    tag: query.getAll("tag").join(", "),
   };
   const order = query.get("sort") ?? "name";
   /** @type {State<Set<number>>} */
@@ -169,7 +169,9 @@ export function MachinesScreen() {
   // Lists have no tags, so the pool selects by them.
   const { value: found, problem } = useReading(async () => {
     if (!filter.tag) return undefined;
-    const { documents } = await getAll("/vms", "machines", { tag: filter.tag.trim(), consistency: "stale" });
+    /** @type {any} The document of the API has the type of one value. A value can have a comma, so only ", " separates tags. */
+    const tag = filter.tag.split(", ").map((one) => one.trim()).filter(Boolean);
+    const { documents } = await getAll("/vms", "machines", { tag, consistency: "stale" });
     return { tag: filter.tag, ids: new Set(documents.map((machine) => machine.id)) };
   }, filter.tag);
   // Until the answer is there, no machine matches. Otherwise an action could reach machines without the tag.
@@ -250,7 +252,7 @@ export function MachinesScreen() {
       <input
         class="tag"
         aria-label="Tag"
-        placeholder="Tag, or tag=value"
+        placeholder="Tags: db, env=test"
         value=${filter.tag}
         onInput=${(event) => setQuery({ tag: event.target.value })}
       />

@@ -68,8 +68,8 @@ function AccountDialog({ account, onClose }) {
           name="name"
           required
           data-focus
-          pattern="[A-Za-z0-9][A-Za-z0-9._+@\\-]{0,63}"
-          title="A name or a mail address"
+          pattern="(?=.{1,64}$)[A-Za-z0-9]([A-Za-z0-9._\\-]*|[A-Za-z0-9._+\\-]*@[A-Za-z0-9][A-Za-z0-9._\\-]*)"
+          title="A mail address, or a name of letters, digits, dots, hyphens and underscores"
         />
       `}
       <${Field} label="Role" name="role" value=${shownRole} options=${ROLES} onInput=${(event) => setShownRole(event.target.value)} />

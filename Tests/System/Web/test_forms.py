@@ -351,6 +351,34 @@ def test_the_overview_shows_what_a_manager_has_set(tab, pool, machines):
     screen.check()
 
 
+def test_the_form_and_the_pool_accept_the_same_account_names(tab):
+    screen = tab()
+    page = screen.open("people")
+    page.get_by_role("button", name="New account").click()
+    field = page.get_by_role("dialog").get_by_label("Name", exact=True)
+    document = page.evaluate("fetch('/openapi.json').then((answer) => answer.json())")
+    rule = document["components"]["schemas"]["CreateAccount"]["properties"]["name"]
+    for name in ["anna", "a+b@example.org", "a.b_c-d", "a" * 64, "a" * 65, "a+b", "a@", "a@b@c", "a@b+c", "a@.b", "-a", "a b"]:
+        field.fill(name)
+        is_accepted = bool(re.fullmatch(rule["pattern"], name)) and len(name) <= rule["maxLength"]
+        assert field.evaluate("(input) => input.validity.valid") == is_accepted, name
+    screen.check()
+
+
+def test_the_list_selects_by_all_tags(tab, pool):
+    for name, tags in [("tagged1", ["ward=Intensive care", "wave=1"]), ("tagged2", ["ward=Intensive care"]), ("tagged3", ["wave=1"])]:
+        pool.run("vm", "create", name, "--memory", "64M", *[f"--tag={tag}" for tag in tags])
+    screen = tab()
+    page = screen.open("vms?tag=wave%3D1&tag=ward")
+    found = page.get_by_role("link", name=re.compile("^tagged"))
+    expect(found).to_have_text(["tagged1"])
+    for text, names in [("ward=Intensive care", ["tagged1", "tagged2"]), ("ward=Intensive care, wave=1", ["tagged1"])]:
+        page.get_by_label("Tag", exact=True).fill(text)
+        expect(found).to_have_text(names)
+    pool.run("vm", "delete", "tagged?", "--yes")
+    screen.check()
+
+
 def test_an_account_expires(tab, pool):
     pool.run("account", "create", "visitor", "--role", "viewer", "--password", text=PASSWORD)
     screen = tab()

@@ -193,6 +193,11 @@ def test_the_interfaces_and_the_firewall_of_a_machine(tab, pool, flask):
     expect(row).to_contain_text("Unplugged")
     expect(row).to_contain_text("10.0.31.21/24")
     expect(row).to_contain_text("Shared: 10.0.31.99")
+    for typed, gateways in [("none", []), ("", ["10.0.31.1"])]:
+        page.get_by_role("button", name="Change interface 1").click()
+        answer(page, "Save", {"Gateway": typed})
+        expect(row.get_by_text("gateway")).to_have_count(len(gateways))
+        assert shown(pool, "vm", flask)["interfaces"][1]["gateways"] == gateways
 
     page.get_by_role("button", name="Open a port").click()
     expect(page.get_by_role("dialog")).to_contain_text("closes all other ports in edge")
