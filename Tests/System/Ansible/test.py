@@ -119,6 +119,13 @@ class ModuleTests(unittest.TestCase):
         self.assertNotIn("hunter", output + arguments)
         self.assertIn("life-disk1", ovm("disk ls --fresh -o name"))
 
+    def test_sizes_as_people_write_them_and_no_gateway(self):
+        wish = dict(memory="0.25GB", disks=["32 MB"], networks=["shop"], addresses=["10.0.20.210"])
+
+        play(changes(vm("plain", **wish)), changes(vm("plain", **wish, gateways=["none"])))
+
+        self.assertEqual((show("plain")["requirements"]["memoryMiB"], show("plain")["interfaces"][0]["gateways"]), (256, []))
+
     def test_a_value_that_cannot_be_changed_fails_before_any_change(self):
         ovm("vm create fixed --memory 256M --disk 32M --network inner")
 
@@ -198,6 +205,10 @@ class InventoryTests(unittest.TestCase):
             self.assertIn("sly", found[group]["hosts"])
         self.assertIn("web01", found["server_alpha"]["hosts"])
         self.assertNotIn("web01", inventory(pool=ANNA)["_meta"]["hostvars"])
+
+    def test_a_misspelt_key_is_refused(self):
+        with self.assertRaisesRegex(AssertionError, r"unknown\s+key\s+`onyl`"):
+            inventory(onyl="false")
 
     def test_a_seen_address_counts_only_on_request(self):
         # Simulated guests send no packets. So this program adds a seen address to the real answer: that of another machine.

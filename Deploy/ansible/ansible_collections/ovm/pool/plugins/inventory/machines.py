@@ -68,7 +68,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
 
     def parse(self, inventory, loader, path, cache=True):
         super().parse(inventory, loader, path, cache)
-        self._read_config_data(path)
+        # Ansible ignores an unknown key. With a misspelt `only`, a play would reach all machines.
+        for key in self._read_config_data(path):
+            if not self.has_option(key):
+                raise AnsibleParserError(f"{path} has the unknown key `{key}`. `ansible-doc -t inventory {self.NAME}` lists the keys.")
         try:
             self.add_machines(Client(self.get_option("program"), self.get_option("pool"), self.display.warning))
         except Failure as failure:

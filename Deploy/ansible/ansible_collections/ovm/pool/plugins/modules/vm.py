@@ -36,7 +36,7 @@ options:
     type: list
     elements: str
     description: The fixed addresses of the first interface, one for each IP version, such as C(10.0.20.60) or C(10.0.0.7/24).
-  gateways: {type: list, elements: str, description: The routers for I(addresses).}
+  gateways: {type: list, elements: str, description: "The routers for I(addresses), or C(none)."}
   own_address: {type: bool, description: Whether the guest sets the address of its first interface itself.}
   unplugged: {type: bool, description: Whether the first interface lets no frame pass.}
   vlans: {type: list, elements: str, description: All VLAN networks that the first interface carries with their tags.}
@@ -142,8 +142,8 @@ OPTIONS = dict(
 
 def mebibytes(text):
     """Returns None if the text is no size."""
-    match = re.fullmatch(r"(\d+)([MGT])(IB)?", text.upper())
-    return match and int(match[1]) * 1024 ** "MGT".index(match[2])
+    match = re.fullmatch(r"([0-9]+(?:[.,][0-9]{1,2})?) ?([MGT])(I?B)?", text.upper())
+    return match and int(float(match[1].replace(",", ".")) * 1024 ** "MGT".index(match[2]) + 0.5)
 
 
 def size(text):
@@ -170,7 +170,7 @@ def wishes(params):
         memory=size,
         disks=lambda disks: [size(disk) for disk in disks],
         addresses=lambda texts: sorted(str(ip_interface(text) if "/" in text else ip_address(text)) for text in texts),
-        gateways=lambda texts: sorted(str(ip_address(text)) for text in texts),
+        gateways=lambda texts: texts if texts == ["none"] else sorted(str(ip_address(text)) for text in texts),
         dns=lambda texts: [str(ip_address(text)) for text in texts],
         firewall=lambda texts: sorted({rule(text) for text in texts}),
         ssh_keys=lambda texts: sorted(set(re.findall(r"^ *([^#\s].*?)\s*$", "\n".join(texts).replace("\t", " "), re.MULTILINE))),
@@ -210,7 +210,7 @@ def describe(module, machine, wished):
         devices=sorted(needs.get("devices", [])),
         group=machine.get("group"),
         networks=[interface["bridge"] for interface in machine["interfaces"]],
-        gateways=sorted(str(ip_address(text)) for text in first.get("gateways", [])),
+        gateways=["none"] if first.get("noGateway") else sorted(str(ip_address(text)) for text in first.get("gateways", [])),
         own_address=first.get("ownAddress", False),
         unplugged=first.get("unplugged", False),
         vlans=first.get("vlans", []),
@@ -370,7 +370,7 @@ def update(module, machine, present, wished):
         addresses, gateways = (
             wished.get(key, []) + [text for text in first.get(key, []) if ip_interface(text).version not in versions]
             for key in ("addresses", "gateways"))
-        module.change("vm nic set", name, "0", ip=addresses, gateway=gateways)
+        module.change("vm nic set", name, "0", ip=addresses, gateway="none" if "none" in gateways else gateways)
     if "disks" in new:
         for disk, old, wish in zip(volumes(module, machine), present["disks"], new["disks"]):
             if old != wish:
