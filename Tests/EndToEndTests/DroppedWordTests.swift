@@ -58,6 +58,7 @@ struct DroppedWordTests {
             ("vm set m --memory 1G --memory 2G", "--memory has different values"), ("vm ls -o name --output wide", "-o has different"),
             ("vm nic set m 0 --trusted --no-trusted", "--trusted contradicts --no-trusted"),
             ("vm set m --memroy 1G", "no option --memroy. Did you mean --memory?"), ("vm stop -all", "Did you mean --all?"),
+            ("vm set m --owner anna --at-next-start", "take effect at once"), ("vm set m --add-rule ,", "Nothing to change"),
             ("rule set r --hrad", "Did you mean --hard?"), ("vm set m --memory -1G", "Missing value for '--memory"),
         ])
     func namesCause(line: String, cause: String) throws {

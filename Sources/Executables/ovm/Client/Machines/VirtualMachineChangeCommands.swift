@@ -90,10 +90,12 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         let isSized = memory != nil || vcpus != nil
+        let rules: [String] = (addRule + removeRule).flatMap(\.names)
         let hasChanges =
-            isSized || !preferred.isEmpty || !addRule.isEmpty || !removeRule.isEmpty || !start.isEmpty || !configured.isEmpty
+            isSized || !preferred.isEmpty || !rules.isEmpty || !start.isEmpty || !configured.isEmpty
             || !hardware.isEmpty || discardNextStart || newGenerationID || !device.isEmpty
         if owner != nil || group != nil {
+            guard !atNextStart else { throw ValidationError("--owner and --group take effect at once. Omit --at-next-start.") }
             guard !hasChanges else {
                 throw ValidationError(
                     "A command with --owner or --group cannot change other settings. Make the other changes in a second command.")
