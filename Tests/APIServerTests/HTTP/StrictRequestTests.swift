@@ -27,6 +27,16 @@ struct StrictRequestTests {
         #expect(try unknownKeys(text) == ["disks.1.note", "disks.1.sise", "mane"])
     }
 
+    @Test("a request that takes no body refuses one with content, and changes nothing")
+    func refusesNeedlessBody() async throws {
+        let scene = try await Scene()
+        _ = try await scene.createMachine("web01", preferred: ["alpha"])
+
+        #expect(try await scene.send("POST", "/v1/vms/web01/start", #"{"server":"beta"}"#).status == 400)
+        #expect(try await scene.send("DELETE", "/v1/vms/web01", #"{"dryRun":true}"#).status == 400)
+        #expect(try await scene.send("DELETE", "/v1/vms/web01", "{ }").status == 200)
+    }
+
     @Test("null means absent only for a known key")
     func findsKeyWithNull() throws { #expect(try unknownKeys(#"{"disks":null,"lables":null}"#) == ["lables"]) }
 

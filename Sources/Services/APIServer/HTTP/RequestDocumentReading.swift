@@ -21,6 +21,16 @@ enum RequestDocumentReading {
         }
     }
 
+    /// Refuses the body of a request that takes none. Some clients always send an empty document.
+    static func requireNothing(in bytes: [UInt8]) throws(APIRefusal) {
+        guard !bytes.isEmpty else { return }
+        let value: JSONValue = try read(JSONValue.self, from: bytes)
+        guard value != .null, value != .object([:]) else { return }
+        throw APIRefusal(
+            .badRequest, cause: "This request takes no body, so its content would have no effect.",
+            remedy: "Send it without a body. /openapi.json lists its query parameters.")
+    }
+
     private static func cause(of error: any Error) -> String {
         switch error {
         case DecodingError.keyNotFound(let key, let context):

@@ -40,7 +40,12 @@ final class Route: Sendable {
         _ endpoint: Endpoint<NoBody, Response>,
         _ handle: @escaping @Sendable (Resource) -> (APIRequest) async throws(APIRefusal) -> Reply<Response>
     ) {
-        self.init(endpoint.operation) { api, request throws(APIRefusal) in try await handle(Resource(api: api))(request).plain }
+        // The body of a stranger is not read.
+        let checksBody: Bool = endpoint.operation.method != "GET" && endpoint.operation.access != .everyone
+        self.init(endpoint.operation) { api, request throws(APIRefusal) in
+            if checksBody { try RequestDocumentReading.requireNothing(in: try await request.body()) }
+            return try await handle(Resource(api: api))(request).plain
+        }
     }
 
     /// Creates the route of an endpoint with a JSON body. The handler gets the decoded document.

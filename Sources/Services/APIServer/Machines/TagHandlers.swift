@@ -56,7 +56,7 @@ struct TagHandlers: Handlers {
 
     func deleteTag(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
         let command = PoolCommand.machine(try References.machine(request), .deleteTag(try Self.tagKey(request)))
-        return try await writes.write(command, for: request, body: try await request.body()) { _, _ throws(APIRefusal) in DoneDocument() }
+        return try await writes.write(command, for: request) { _, _ throws(APIRefusal) in DoneDocument() }
     }
 
     private static func tagKey(_ request: APIRequest) throws(APIRefusal) -> TagKey {
