@@ -27,6 +27,10 @@ FOR_EMULATION = {
 }
 
 
+def slow_time():
+    return EPOCH + (time.time() - EPOCH) / SLOWDOWN
+
+
 class Computer:
     """With BIOS its media are CDs, and with UEFI they are USB sticks. They stay in the computer after the installation."""
 
@@ -87,7 +91,7 @@ class Computer:
 
     def switch_on(self):
         """The computer goes off instead of a reboot."""
-        clock = time.strftime("%FT%T", time.gmtime(EPOCH + (time.time() - EPOCH) / SLOWDOWN))
+        clock = time.strftime("%FT%T", time.gmtime(slow_time()))
         slow = {"LD_PRELOAD": "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1", "FAKETIME": f"+0 x{1 / SLOWDOWN}", "NO_FAKE_STAT": "1"}
         qemu = run(HERE / "../XenLab/fix-qemu.py", self.folder.parent / "qemu").strip()
         with (self.folder / "console.log").open("a") as log:

@@ -3,7 +3,7 @@
 
     test-iso.py ISO PROGRAM GUEST [PART]     PROGRAM is ovm for this computer, and GUEST a disk image
 
-The test ends after PART: found, join, guest, questions or browser. The part mirror runs alone, with two other computers.
+The test ends after PART: found, join, guest, questions, browser or self_test. The part mirror runs alone, with two other computers.
 With KEEP=1, the servers keep running after a failure.
 """
 
@@ -23,10 +23,13 @@ import sys
 import tempfile
 import threading
 
-from computers import PASSWORD, Client, Computer
+from computers import PASSWORD, Client, Computer, slow_time
 from servers import HERE, expect, free_port, run, step, until
+from time_server import serve_time
 
-PARTS = ["found", "join", "guest", "questions", "browser"]
+PARTS = ["found", "join", "guest", "questions", "browser", "self_test"]
+MIRROR_PARTS = ["install_mirrors", "migrate", "add_storage", "self_test", "lose_disks"]
+CHECKS = {"server", "start", "reach", "repository", "migration", "disk", "snapshot", "backup", "cleanup"}
 FILER = "10.77.0.10"
 VLAN = 20
 # The default timeouts are too short for an emulated CPU.
@@ -86,8 +89,10 @@ class Test:
         run("ip", "-batch", "-", text=f"""link set lo up
             link add switch address 52:54:00:77:00:10 up type bridge
             address add {FILER}/24 dev switch\n""")
+        serve_time(FILER, slow_time)
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", work / "key")
-        self.ssh_keys = [(work / "key.pub").read_text().strip()]
+        self.site = {"ssh_keys": [(work / "key.pub").read_text().strip()], "ntp": [FILER]}
+        self.mirrored = []
         self.first = Computer(1, work, iso, [cable("port1")])
         self.second = Computer(2, work, iso, [tagged_cable("port2a"), tagged_cable("port2b")], has_uefi=True)
         self.third = Computer(3, work, iso, [cable("port3")])
@@ -108,8 +113,7 @@ class Test:
         guards = "systemctl is-active ovm-firewall.service rpcbind.socket; nft list tables | grep -c server_firewall"
         expect(self.shell(server, guards), "active\ninactive\n1\n")
         checks = re.findall(r"(?m)^(\w[\w-]*) +(\w+)", self.shell(server, "ovm doctor --no-headers || true"))
-        # The network has no time server.
-        expect({name for name, result in checks if result == "failed"} - {"clock"}, set())
+        expect({name for name, result in checks if result == "failed"}, set())
         expect({("xen", "passed"), ("boot-options", "passed"), ("guest-disks", "passed")} <= set(checks), True)
         firmware = "cd /lib/firmware; ls -L intel/ice/ddp/ice.pkg cxgb4/t6fw.bin"
         expect(self.shell(server, firmware).split(), ["cxgb4/t6fw.bin", "intel/ice/ddp/ice.pkg"])
@@ -133,7 +137,7 @@ class Test:
     def found(self):
         server = self.first
         with step(server.name, "BIOS boots the CD, and the answer file installs the server"):
-            server.insert_answers(pool="test", ssh_keys=self.ssh_keys, erase=True)
+            server.insert_answers(pool="test", erase=True, **self.site)
             server.switch_on()
             server.await_installation()
         with step(server.name, "it boots past the forgotten CDs, founds a pool, and shows its certificate"):
@@ -148,7 +152,7 @@ class Test:
         server = self.second
         with step(server.name, "UEFI boots the stick beside a forged one, and the answer file installs the server"):
             token = self.client("pool", "token", "create").strip()
-            server.insert_answers(token=token, ssh_keys=self.ssh_keys, bond="active-backup", vlan=VLAN)
+            server.insert_answers(token=token, bond="active-backup", vlan=VLAN, **self.site)
             server.media.insert(0, forged_stick(server.media[0], self.work))
             server.switch_on()
             server.await_installation()
@@ -183,7 +187,7 @@ class Test:
         with step(server.name, "a person answers the questions, and confirms the disk"):
             for question, text in {
                 "Keyboard": "de", "Number of the disk": 1, "Number of the card": "", "VLAN": "", "IP address": f"{server.ip}/24",
-                "Gateway": "", "Name servers": "", "Time servers": "", "your choice": 3, "Name of this server": server.name,
+                "Gateway": "", "Name servers": "", "Time servers": FILER, "your choice": 3, "Name of this server": server.name,
                 "New password": PASSWORD, "Repeat": PASSWORD,
             }.items():
                 server.answer(question, text)
@@ -212,8 +216,8 @@ class Test:
         server = Computer(number, self.work, self.first.media[0], cables, has_uefi, disks=2)
         with step(server.name, f"{'UEFI' if has_uefi else 'BIOS'} installs a mirror and a second network, and the server is sound"):
             first, second = server.cards
-            server.insert_answers(ssh_keys=self.ssh_keys, mirror_disk=f"DISK-{server.name}-2", cards=[first], second_cards=[second],
-                                  second_address=f"10.78.0.{number}/24", second_mtu=9000, **pool)
+            server.insert_answers(mirror_disk=f"DISK-{server.name}-2", cards=[first], second_cards=[second],
+                                  second_address=f"10.78.0.{number}/24", second_mtu=9000, **self.site, **pool)
             server.switch_on()
             server.await_installation()
             # With BIOS, the forgotten CDs must find the label of the mirror.
@@ -242,11 +246,15 @@ class Test:
         server.banner()
         expect(self.shell(server, "cat /sys/hypervisor/type") + self.missing_disks(server), "xen\n1\n1\n")
 
-    def mirror(self):
+    def install_mirrors(self):
         run("ip", "link", "add", "quick", "mtu", 9000, "up", "type", "bridge")
         bios, key = self.install_mirror(4, False, pool="test")
         self.client = until("the login", lambda: Client(self.program, self.work, bios.ip, key))
         uefi, _ = self.install_mirror(5, True, token=self.client("pool", "token", "create").strip())
+        self.mirrored = [bios, uefi]
+
+    def migrate(self):
+        bios, uefi = self.mirrored
         with step(bios.name, "a guest and its disk migrate through the second network"):
             def received():
                 return json.loads(run("ip", "-json", "-stats", "link", "show", "quick5"))[0]["stats64"]["tx"]["bytes"]
@@ -260,6 +268,15 @@ class Test:
             expect(received() - before > 64 << 20, True)
             self.shell(uefi, "xl domid guest")
             self.client("vm", "stop", "guest", "--force", "--yes")
+
+    def add_storage(self):
+        with step("filer", "the command line adds NFS and a backup target"):
+            self.start_filer()
+            self.client("storage", "create", f"nfs://{FILER}/vms", "--name=vms")
+            self.client("backup", "target", "create", "filer", f"nfs://{FILER}/backups", f"--sheet={self.work}/sheet.txt")
+
+    def lose_disks(self):
+        bios, uefi = self.mirrored
         with step(uefi.name, "apt brings GRUB on both disks up to date"):
             each = "for efi in /dev/vd[ab]2; do mount $efi /mnt; {}; umount /mnt; done"
             self.shell(uefi, each.format("rm -r /mnt/*") + "; apt-get -y remove nano")
@@ -310,6 +327,20 @@ class Test:
             expect("ward" in run(*restic, "dump", "--tag=name=ward", "latest", "/vm.cfg", text=key), True)
             run(*restic, "check", "--read-data", text=key)
 
+    def self_test(self):
+        def has_ended():
+            # Without --no-wait, the command would ask twice a second. That is too much for emulated servers.
+            status = "ovm pool self-test --last --no-wait --output=json || true"
+            return json.loads(self.shell(server, status))["status"] != "running"
+
+        server = (self.mirrored or [self.first])[0]
+        with step(server.name, "the self-test passes, and has tried each kind of check"):
+            self.shell(server, "ovm pool self-test --no-wait")
+            until("the end of the self-test", has_ended, pause=60)
+            print(self.client("pool", "self-test", "--last"), flush=True)
+            checks = json.loads(self.client("pool", "self-test", "--last", "--output=json"))["checks"]
+            expect(CHECKS - {check["kind"] for check in checks if check["status"] in ("passed", "warning")}, set())
+
 
 def main(iso, program, image, last=PARTS[-1]):
     # The test has its own network, mounts and processes. All of them end with it.
@@ -319,7 +350,7 @@ def main(iso, program, image, last=PARTS[-1]):
     print(f"The disks and the logs of the consoles are in {work}. They stay after a failure.", flush=True)
     test = Test(iso, program, image, work)
     try:
-        for part in [last] if last == "mirror" else PARTS[:PARTS.index(last) + 1]:
+        for part in MIRROR_PARTS if last == "mirror" else PARTS[:PARTS.index(last) + 1]:
             getattr(test, part)()
     except Exception as failure:
         if os.environ.get("KEEP"):
