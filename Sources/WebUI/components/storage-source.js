@@ -119,7 +119,7 @@ export function AddRepositoryDialog({ view, onNotes, onClose }) {
   const [place, setPlace] = useState("");
   const { scheme = "", example, help } = KINDS[kind];
   // People know an export as nas:/vol/vms.
-  const address = place.trim().startsWith(scheme) ? place.trim() : scheme + place.trim().replace(":/", "/");
+  const address = place.trim().startsWith(scheme) ? place.trim() : scheme + place.trim().replace(/^([^/]*):\//, "$1/");
   const servers = view.list("servers");
   const submit = async (/** @type {Form} */ form) => {
     /** @type {{ warnings?: { cause: string, remedy?: API.Remedy }[] }} */

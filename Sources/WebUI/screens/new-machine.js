@@ -4,6 +4,7 @@ import { get, getAll, part, request } from "../base/api.js";
 import { useDraft } from "../base/draft.js";
 import { usePool } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
+import { savedText } from "../base/saved-text.js";
 import { useSession } from "../base/session.js";
 import { size, withRemedy } from "../base/words.js";
 import { diskCaution, diskChoice } from "../base/disks.js";
@@ -64,6 +65,17 @@ const Sources = ({ label, choices, chosen, choose }) => html`
   <//>
 `;
 
+/** @param {HTMLInputElement} field @param {Editing["change"]} change */
+async function openFile(field, change) {
+  const file = field.files?.[0];
+  if (!file) return;
+  const { text, refusal } = await savedText(file);
+  if (refusal) field.closest("label")?.setAttribute("data-refusal", refusal);
+  else change({ text });
+  // The same file can be chosen again after its repair.
+  field.value = "";
+}
+
 /** @param {Editing} props */
 const ConfigSource = ({ values, change }) => html`
   <${Card}>
@@ -77,7 +89,7 @@ const ConfigSource = ({ values, change }) => html`
       />
       <label class="button file">
         Open a file
-        <input type="file" class="hidden" onChange=${async ({ target }) => change({ text: await target.files[0].text() })} />
+        <input type="file" class="hidden" onChange=${({ target }) => openFile(target, change)} />
       </label>
     </div>
   <//>

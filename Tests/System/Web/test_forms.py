@@ -74,6 +74,25 @@ def test_a_user_in_two_groups_creates_clones_and_gives_away(browser, pool, machi
     context.close()
 
 
+def test_a_vm_cfg_as_people_save_it(tab, tmp_path):
+    screen = tab()
+    page = screen.open("new-machine?from=config")
+    field = page.get_by_label("vm.cfg", exact=True)
+    file = tmp_path / "vm.cfg"
+    for encoding in ("utf-8", "utf-16-le", "utf-16-be"):
+        text = f'name = "saved" # Büro, {encoding}\nmemory = 64\n'
+        file.write_bytes(("\ufeff" + text.replace("\n", "\r\n")).encode(encoding))
+        page.locator("input[type=file]").set_input_files(file)
+        expect(field).to_have_value(text)
+
+    file.write_bytes("# Büro".encode("latin-1"))
+    page.locator("input[type=file]").set_input_files(file)
+
+    expect(page.locator("label.file")).to_have_attribute("data-refusal", re.compile("is no text in UTF-8"))
+    expect(field).to_have_value(text)
+    screen.check()
+
+
 def test_a_machine_from_a_text(tab, pool, machines):
     machines.append("typed01")
     screen = tab()
