@@ -126,6 +126,19 @@ class ModuleTests(unittest.TestCase):
 
         self.assertEqual((show("plain")["requirements"]["memoryMiB"], show("plain")["interfaces"][0]["gateways"]), (256, []))
 
+    def test_files_of_windows_give_the_same_machine(self):
+        texts = dict(keys=f"{KEY}\n{KEY}2\n", script="#!/bin/sh\necho grün\n")
+
+        def task(encoding, mark="", end="\n"):
+            found = {}
+            for name, text in texts.items():
+                path = FOLDER / f"{name}-{encoding}-{len(end)}"
+                path.write_bytes((mark + text.replace("\n", end)).encode(encoding))
+                found[name] = f"{{{{ lookup('file', '{path}') }}}}"
+            return vm("saved", memory="64M", ssh_keys=[found["keys"]], user_data=found["script"])
+
+        play(changes(task("utf-8", "\ufeff", "\r\n")), stays(task("utf-8")), fails(task("utf-16"), "is no text in UTF-8"))
+
     def test_a_value_that_cannot_be_changed_fails_before_any_change(self):
         ovm("vm create fixed --memory 256M --disk 32M --network inner")
 

@@ -164,6 +164,13 @@ def digest(secret, machine):
     return hashlib.scrypt(secret.encode(), salt=machine["uuid"].encode(), n=2**14, r=8, p=5, dklen=16).hex()
 
 
+def saved_text(key: str, text: str) -> str:
+    """Returns the text as the command line reads it. Ansible's lookups keep the byte order mark and CRLF, and know only UTF-8."""
+    if re.search("[\0\ud800-\udfff]", text):
+        raise Failure(f"The option `{key}` is no text in UTF-8. Save its file as UTF-8.")
+    return text.removeprefix("\ufeff").replace("\r\n", "\n")
+
+
 def wishes(params):
     """Returns the given options in the spelling of `describe`."""
     spellings = dict(
@@ -406,6 +413,9 @@ def converge(module):
             delete(module, machine)
         return before, dict(state="absent")
 
+    for key in ("configuration", *DIGEST_TAGS):
+        module.params[key] = module.params[key] and saved_text(key, module.params[key])
+    module.params["ssh_keys"] = module.params["ssh_keys"] and [saved_text("ssh_keys", text) for text in module.params["ssh_keys"]]
     wished = wishes(module.params)
     if machine:
         present = describe(module, machine, wished)
