@@ -80,7 +80,7 @@ struct DroppedWordTests {
             return names.contains("status") && names.contains("reason")
         }
         let further = ["ovm vm set": "--memory 1.5G", "ovm vm tag set": "* k v", "ovm vm tag delete": "* env", "ovm vm delete": "--yes"]
-        func changes() throws -> String { try output("event ls --by admin -o json", pool).components(separatedBy: "\"meta\"")[0] }
+        func changes() throws -> String { try output("event ls --by admin -o json", pool).components(separatedBy: "\"through\"")[0] }
         let before = try changes()
 
         #expect(try output("vm ls --tag env=test --tag wave=1 -o name -o name", pool) == "a\n")
@@ -122,9 +122,11 @@ struct DroppedWordTests {
         try output("rule create apart --anti-affinity --tag env", pool)
 
         let none = try output("vm nic set a 0 --gateway none", pool)
+        try output("vm clone a b", pool)
         let auto = try output("vm nic set a 0 --gateway auto", pool)
 
         #expect(none.contains("was changed") && none.contains("no gateway") && !none.contains("via"), "\(none)")
+        #expect(try output("vm show b", pool).contains("no gateway"))
         #expect(auto.contains("was changed") && auto.contains("via 10.9.0.1"), "\(auto)")
         for line in ["vm nic set a 0 --gateway none", "network set inner --dns 10.0.0.2", "rule set apart --soft"] {
             #expect(try output(line, pool).contains("was changed"), "\(line)")

@@ -85,6 +85,7 @@ package struct NewGuest: Sendable {
         for (position, interface) in original.requirements.interfaces.enumerated() {
             // cloud-init has set the reserved address of the original, so it must set another one in the clone.
             if cloudInit != nil, !interface.settings.addresses.isEmpty, position < copied.count { copied[position].setsOwnAddress = false }
+            if position < copied.count { copied[position].hasNoGateway = interface.settings.hasNoGateway }
             // A chosen address in the subnet of the original has the same router.
             for (index, own) in (interfaces.dropFirst(position).first?.addresses ?? []).enumerated() where own.gateway == nil {
                 guard !interfaces[position].hasNoGateway else { break }
