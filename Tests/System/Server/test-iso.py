@@ -245,6 +245,7 @@ class Test:
         server.switch_on()
         server.banner()
         expect(self.shell(server, "cat /sys/hypervisor/type") + self.missing_disks(server), "xen\n1\n1\n")
+        expect(self.shell(server, "timedatectl show --value --property=NTPSynchronized"), "yes\n")
 
     def install_mirrors(self):
         run("ip", "link", "add", "quick", "mtu", 9000, "up", "type", "bridge")
