@@ -111,6 +111,7 @@ struct DroppedWordTests {
         #expect(misspelt.status == 1 && misspelt.errors.contains("Did you mean `cpu_weight`?"), "\(misspelt)")
         #expect(misspelt.errors.contains("To continue editing"))
         #expect(right.status == 0 && right.errors.contains("`wibble` is unknown"), "\(right)")
+        #expect(try output("vm show a", pool).contains("`wibble` is unknown"))
         #expect(try !output("vm show a --config", pool).contains("cpu_wieght"))
     }
 

@@ -66,8 +66,9 @@ extension HypervisorReview {
     /// - Parameters:
     ///   - usable: the machines that the caller may use. Only their passwords are shown.
     ///   - known: a configuration that was just read. It is used if the machine still has this text.
+    ///   - isEdited: whether the caller has just written the text. It then gets all warnings, as for a new machine.
     package func completeDocument(
-        of machine: VirtualMachine, _ state: PoolView, usable: Visibility, known: DomainConfiguration? = nil
+        of machine: VirtualMachine, _ state: PoolView, usable: Visibility, known: DomainConfiguration? = nil, isEdited: Bool = false
     ) -> MachineDocument {
         var document = MachineDocument(machine, state, isComplete: true)
         document.protection = MachineProtectionDocument(explaining: machine, state)
@@ -89,7 +90,10 @@ extension HypervisorReview {
             document.nextStart?.blockedReason = state.obstacleToNextStart(of: machine)?.shown.sentence
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
             document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))
-            warnings = self.warnings(for: configuration, of: machine, state)
+            let found: [ConfigurationWarning] = self.warnings(for: configuration, of: machine, state)
+            let unknown: Set<String> = Set(configuration.unknownKeys).subtracting(found.compactMap(\.unusedKey))
+            let lasting: [ConfigurationWarning] = found + configuration.warnings.filter { unknown.contains($0.unusedKey ?? "") }
+            warnings = isEdited ? configuration.adding(found).warnings : lasting
         } catch {
             // A newer agent accepted this text, but this agent cannot read it.
             warnings = [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]

@@ -107,7 +107,9 @@ struct MachineHandlers: Handlers {
         let (written, configuration) = try await write(plain, editing: wanted, request)
         let present = plain.name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: present), state, usable: request.usable, known: configuration)
+            api.review.completeDocument(
+                of: try state.machine(atPath: present), state, usable: request.usable, known: configuration,
+                isEdited: wanted.configuration != nil)
         }
         guard case .task(let task) = written.result else { return Reply(read.document, read) }
         return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(task.description))])
