@@ -17,13 +17,15 @@ struct MachineBulkTests {
         #expect(MachineSelector(names: ["a", "b"]).only == nil && MachineSelector().only == nil)
     }
 
-    @Test("plain names are not looked up; one request has all conditions, and many names take several")
+    @Test("plain names are not looked up; no request repeats a name or a tag, which a server of 0.1.0 would refuse")
     func resolves() async throws {
         try await withClient { request, _ in
             switch request.path {
-            case "/v1/vms?name=web%2A&name=db01&tag=role%3Dweb&tag=night": .answer(status: 200, body: Self.list(["db01", "web02"]))
-            case "/v1/vms?" + String(repeating: "name=w%2A&", count: 16) + "server=a": .answer(status: 200, body: Self.list(["w", "x"]))
-            case "/v1/vms?name=%2A&server=a": .answer(status: 200, body: Self.list(["v", "w"]))
+            case "/v1/vms?name=web%2A&tag=role%3Dweb": .answer(status: 200, body: Self.list(["web02", "web01"]))
+            case "/v1/vms?name=db01&tag=role%3Dweb": .answer(status: 200, body: Self.list(["db01"]))
+            case "/v1/vms?tag=night": .answer(status: 200, body: Self.list(["db01", "web02", "x"]))
+            case "/v1/vms?name=w%2A&server=a&server=b": .answer(status: 200, body: Self.list(["w", "x"]))
+            case "/v1/vms?name=%2A&server=a&server=b": .answer(status: 200, body: Self.list(["v", "w"]))
             case "/v1/vms": .answer(status: 200, body: Self.list(["x"]))
             default: .answer(status: 404, body: "{}")
             }
@@ -32,9 +34,9 @@ struct MachineBulkTests {
             let asked = server.heard.count
             let several = try await MachineSelector(names: ["web*", "db01"], tags: ["role=web", "night"]).resolve(client)
             let all = try await MachineSelector().resolve(client)
-            var long = MachineSelector(names: Array(repeating: "w*", count: 16) + ["*"])
-            long.servers = ["a"]
-            let many = try await long.resolve(client)
+            var placed = MachineSelector(names: ["w*", "*"])
+            placed.servers = ["a", "b"]
+            let many = try await placed.resolve(client)
 
             #expect(many == ["v", "w", "x"])
             #expect(plain == ["a", "b"] && asked == 0)

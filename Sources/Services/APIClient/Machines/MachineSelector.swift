@@ -34,31 +34,32 @@ package struct MachineSelector: Hashable, Sendable {
     }
 
     /// Returns the selected virtual machines, sorted by name.
+    ///
+    /// A request has at most one name and one tag. During an upgrade, a server of release 0.1.0 may answer, and it refuses a second one.
     package func machines(_ client: PoolClient) async throws(ClientError) -> Page<MachineDocument> {
         var found: [String: MachineDocument] = [:]
-        var rest: ArraySlice<String> = names[...]
-        repeat {
-            var list: Page<MachineDocument> = try await client.send(API.listMachines.operation, to: path(rest)).document
-            try await client.follow(&list, API.listMachines, path(rest))
-            for machine in list.elements { found[machine.name] = machine }
-            rest = rest.dropFirst(Self.namesOfRequest)
-        } while !rest.isEmpty
+        let patterns: [String?] = names.isEmpty ? [nil] : names
+        for pattern in patterns {
+            for machine in try await list(name: pattern, tag: tags.first, client) { found[machine.name] = machine }
+        }
+        for tag in tags.dropFirst() {
+            let tagged: Set<String> = Set(try await list(name: nil, tag: tag, client).map(\.name))
+            found = found.filter { tagged.contains($0.key) }
+        }
         return Page(found.values.sorted { $0.name < $1.name })
     }
 
-    /// So many of the longest names fit into a path, beside the conditions.
-    private static let namesOfRequest: Int = 16
-
-    /// The request for the first of these names.
-    private func path(_ names: ArraySlice<String>) -> String {
-        let lists: [(key: String, values: [String])] = [
-            ("name", Array(names.prefix(Self.namesOfRequest))), ("tag", tags), ("status", statuses), ("server", servers),
-            ("address", addresses),
+    private func list(name: String?, tag: String?, _ client: PoolClient) async throws(ClientError) -> [MachineDocument] {
+        let lists: [(key: String, values: [String?])] = [
+            ("name", [name]), ("tag", [tag]), ("status", statuses), ("server", servers), ("address", addresses),
         ]
         var pairs: [(key: String, value: String?)] = []
         for (key, values) in lists {
             for value in values { pairs.append((key: key, value: value)) }
         }
-        return API.listMachines.operation.target([], pairs: pairs)
+        let path: String = API.listMachines.operation.target([], pairs: pairs)
+        var page: Page<MachineDocument> = try await client.send(API.listMachines.operation, to: path).document
+        try await client.follow(&page, API.listMachines, path)
+        return page.elements
     }
 }
