@@ -115,6 +115,21 @@ struct DroppedWordTests {
         #expect(try !output("vm show a --config", pool).contains("cpu_wieght"))
     }
 
+    @Test("an edit cannot add an unknown parameter to an interface or a disk")
+    func refusesUnknownParameter() throws {
+        let pool = try scene.beginPool()
+        try create("a", lines: "vif = ['bridge=xenbr0,wobble=1']\n", pool)
+
+        let interface = try ovm("vm edit a", pool, editor: "sed -i s/bridge=/brigde=/")
+        let disk = try ovm("vm edit a", pool, editor: #"sed -i '1a disk = ["vdev=xvda,acess=r,target=/dev/vg/a"]'"#)
+        let other = try ovm("vm edit a", pool, editor: "sed -i '1a cpu_weight = 5'")
+
+        #expect(interface.status == 1 && interface.errors.contains(#""brigde" is unknown, so your edits were not"#), "\(interface)")
+        #expect(disk.status == 1 && disk.errors.contains(#""acess" is unknown, so your edits were not"#), "\(disk)")
+        #expect(other.status == 0, "\(other)")
+        #expect(try output("vm show a --config", pool).contains("bridge=xenbr0"))
+    }
+
     @Test("--gateway none removes the gateway of a range, and only a change is called one")
     func changesWhatItSays() throws {
         let pool = try scene.beginPool()

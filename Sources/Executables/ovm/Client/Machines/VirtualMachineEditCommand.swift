@@ -91,21 +91,33 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         }
     }
 
-    /// The refusal of a key that the edit has added, and that has no effect. The files of other programs keep the keys that they came with.
+    /// The refusal of a key or a device's parameter that the edit has added, and that has no effect. The files of other programs keep
+    /// those that they came with.
     private static func unknownKey(in text: String, addedTo former: String) -> String? {
         let edited: DomainConfiguration
-        let kept: [String]
+        let kept: DomainConfiguration
         do {
             edited = try DomainConfigurationText.parse(text, file: "vm.cfg")
-            kept = try DomainConfigurationText.parse(former, file: "vm.cfg").unknownKeys
+            kept = try DomainConfigurationText.parse(former, file: "vm.cfg")
         } catch {
             // The pool reports an error of the syntax.
             return nil
         }
-        guard let key = edited.unknownKeys.first(where: { !kept.contains($0) }) else { return nil }
+        guard let key = edited.unknownKeys.first(where: { !kept.unknownKeys.contains($0) }) else {
+            // With `brigde=inner`, an interface would move to the default network.
+            let added: String? = unknownParameters(of: edited).first { !unknownParameters(of: kept).contains($0) }
+            return added.map { TextTable.printable("\($0) is unknown, so your edits were not applied. Correct it, or remove it.") }
+        }
         let hint: String = NearestName.find(key, among: edited.likelyKeys).map { "Did you mean `\($0)`? " } ?? ""
         return TextTable.printable(
             "The key `\(key)` is unknown, so your edits were not applied. \(hint)Correct the key, or begin its line with #.")
+    }
+
+    /// The subjects of the parser's warnings about them, such as `The interface parameter "brigde"`.
+    private static func unknownParameters(of configuration: DomainConfiguration) -> [String] {
+        configuration.warnings.compactMap { (warning: ConfigurationWarning) -> String? in
+            warning.message.firstRange(of: " is unknown, so ovm ignores it.").map { String(warning.message[..<$0.lowerBound]) }
+        }
     }
 }
 
