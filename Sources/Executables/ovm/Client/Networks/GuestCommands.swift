@@ -74,7 +74,8 @@ struct InterfaceSetCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let former: MachineDocument = try await client.machine(name)
-            let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: request)
+            let change: ChangeInterfaceRequest = request.fitted(to: former.interfaces ?? [])
+            let machine = try await client.call(NetworkAPI.changeInterface, name, interface, body: change)
             let sentence: String = Console.sentence(about: "The interface", isChanged: machine.interfaces != former.interfaces)
             try console.confirm(machine, MachineDevices.confirmation(sentence, of: machine, showing: .interfaces))
         }
