@@ -26,6 +26,13 @@ import Testing
         #expect(RecoverySheet.key(in: "# the key of the nas\n") == nil)
     }
 
+    @Test("only the curly quotes around a key are dropped")
+    func keepsInnerQuotes() {
+        #expect(RecoverySheet.key(in: "“\(Self.key)”\n") == Self.key)
+        #expect(RecoverySheet.key(in: Self.sheet.replacing(Self.key, with: "„\(Self.key)“")) == Self.key)
+        for key in ["Mother’s house", "the house of the boys’"] { #expect(RecoverySheet.possibleKeys(in: key + "\n") == [key]) }
+    }
+
     @Test("no other file of several lines has a key, but an existing target gets its first lines to try")
     func refusesOthers() {
         let title = "RECOVERY SHEET of the backup target nas"

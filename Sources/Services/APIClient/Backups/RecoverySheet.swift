@@ -33,9 +33,14 @@ package enum RecoverySheet {
     }
 
     /// The key in a file that is a sheet with any white space, or that has only the key. Nil for all other files.
-    package static func key(in saved: String) -> String? {
-        // A key is ASCII, so these quotes are from a word processor.
-        let text: String = saved.filter { !"“”„‘’".contains($0) }
+    package static func key(in text: String) -> String? {
+        guard let key = writtenKey(in: text) else { return nil }
+        // A key is ASCII, so curly quotes around it are from a word processor. One inside stays, and the pool refuses that key.
+        let isQuoted: Bool = key.count > 2 && (key.prefix(1) + key.suffix(1)).allSatisfy { "“”„‘’".contains($0) }
+        return isQuoted ? String(key.dropFirst().dropLast()) : key
+    }
+
+    private static func writtenKey(in text: String) -> String? {
         let lines: [String] = Self.lines(of: text)
         let isSheet: Bool = text.contains(#/RECOVERY\s+SHEET/#)
         // A page may have been wrapped inside the key.
