@@ -59,6 +59,13 @@ struct SavedFileTests {
         #expect(try run("login --name \(name) --pool \(own)", input: Data("grüne Pferde laufen\n".utf8)).errors.contains("is wrong"))
     }
 
+    @Test("a new password has no character that nobody can type", arguments: ["\r", "\r\r\n", "\u{1A}", "\u{200B}\n"])
+    func invisibleCharacter(end: String) throws {
+        let outcome = try run("account create ida --role viewer --password", input: Data("grüne Pferde laufen\(end)".utf8))
+
+        #expect(outcome.status == 1 && outcome.errors.contains("invisible character"), "\(outcome)")
+    }
+
     @Test("a vm.cfg and a pool file give the same result", arguments: SavedForm.allCases)
     func configurations(form: SavedForm) throws {
         let text = "name = 'db' # Büro\nmemory = 64\nextra = 'ü'\n"

@@ -72,7 +72,7 @@ struct Console: Sendable {
 
     /// Asks for a secret, which the terminal does not show. Nil if there is no terminal to ask on.
     ///
-    /// - Throws: `ExitCode(130)` after Ctrl-C.
+    /// - Throws: `ExitCode(130)` after Ctrl-C, and `ExitCode(1)` if the terminal does not use UTF-8.
     static func secret(for question: String) throws -> String? {
         var saved = termios()
         guard isatty(STDIN_FILENO) == 1, tcgetattr(STDIN_FILENO, &saved) == 0 else { return nil }
@@ -91,7 +91,11 @@ struct Console: Sendable {
         note("\n")
         let bytes = line.prefix(max(0, count))
         if bytes.last == interrupt { throw ExitCode(130) }
-        return String(validating: bytes.filter { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+        guard let typed = String(validating: bytes.filter { $0 != UInt8(ascii: "\n") }, as: UTF8.self) else {
+            complain("The terminal has sent no text in UTF-8. Set its character set to UTF-8, and try again.")
+            throw ExitCode(1)
+        }
+        return typed
     }
 
     /// Writes to standard error without a prefix, and without control characters.

@@ -25,10 +25,20 @@ enum PasswordPrompt {
             Console.complain("The password is too \(flaw). Use \(length.lowerBound) to \(length.upperBound) characters.")
             throw ExitCode(1)
         }
+        if let hidden = password.unicodeScalars.first(where: isUntypable) {
+            let code: String = String(hidden.value, radix: 16, uppercase: true)
+            Console.complain("The password has an invisible character (code 0x\(code)), which nobody could type at a login. Remove it.")
+            throw ExitCode(1)
+        }
         if isatty(STDIN_FILENO) == 1, try read("Repeat the new password: ") != password {
             Console.complain("The two passwords differ. Nothing was changed. Run the command again.")
             throw ExitCode(1)
         }
         return password
+    }
+
+    /// Such as the carriage return that `$(cat FILE)` keeps of CRLF, or a space without width from a mail.
+    private static func isUntypable(_ scalar: Unicode.Scalar) -> Bool {
+        (scalar.properties.generalCategory == .control && scalar != "\t") || scalar == "\u{200B}" || scalar == "\u{FEFF}"
     }
 }
