@@ -121,6 +121,15 @@ struct SavedFileTests {
         try output("pool certificate delete")
     }
 
+    @Test("a binary certificate and a private key of PuTTY get the way to convert them")
+    func foreignForms() throws {
+        let binary = try file(Data([0x30, 0x82, 0x01, 0x9A]))
+        let putty = try file(Data("PuTTY-User-Key-File-3: ssh-ed25519\r\n".utf8), named: "key.ppk")
+
+        #expect(try run("pool certificate set \(binary) \(binary)").errors.contains("openssl pkcs12"))
+        #expect(try run("backup target create vault sftp://ovm@127.0.0.1:1/srv --ssh-key \(putty)").errors.contains("PuTTYgen"))
+    }
+
     @Test("a join token is accepted")
     func joinToken() throws {
         let token = try output("pool token create")
