@@ -58,7 +58,7 @@ def is_second_address(text):
 # A shell reads these options, in update-grub.
 BOOT_OPTIONS = (matches(r"[\w .,:=+%/@-]{0,500}"), "boot options without quotes or brackets")
 DISK = (matches(r"[ -~]{1,200}"), "the serial number of a disk, in quotes")
-CARDS = (lambda value: value and list_of(matches(r"[\w:]{1,17}"), 8)(value), "a list of 1 to 8 names or MAC addresses of cards")
+CARDS = (lambda value: value and list_of(matches(r"[\w:]{1,17}"), 8)(value), "a list of 1 to 8 names of cards or MAC addresses with colons")
 BOND = (BOND_MODES.__contains__, " or ".join(BOND_MODES))
 VLAN = (lambda value: type(value) is int and 1 <= value <= 4094, "a number from 1 to 4094")
 RULES = {
@@ -110,8 +110,12 @@ def checked(key, value):
     # Some hashes are also too long, which is not the cause.
     if key == "password" and isinstance(value, str) and credentials.is_hash(value):
         raise Refusal("The `password` is a hash, and the installer would take its characters as the password. Enter the password itself.")
+    if key == "password" and isinstance(value, str) and not value.isprintable():
+        raise Refusal("The `password` has an invisible character, such as a non-breaking space. Type it again. "
+                      "In a file, put it in single quotes if it has a backslash.")
     if not accepts(value):
-        raise Refusal(f"The value of `{key}` is not valid. Enter {wanted}.")
+        quotes = ", in quotes" if key == "password" and not isinstance(value, str) else ""
+        raise Refusal(f"The value of `{key}` is not valid. Enter {wanted}{quotes}.")
     if key == "password":
         check_password(value)
     if key == "ssh_keys":
@@ -196,7 +200,8 @@ def parse(content):
     except ValueError as error:
         # The rest of the error can quote a part of the password.
         place = "".join(re.findall(r" \(at line \d+, column \d+\)$", str(error)))
-        raise Refusal(f"The file is not valid TOML{place}. Correct it.") from None
+        raise Refusal(f"The file is not valid TOML{place}. Correct it. Use straight quotes and plain spaces, "
+                      "and single quotes around a text with a backslash.") from None
     for key, value in values.items():
         if key not in RULES:
             raise Refusal(f"The key {key[:40]!r} is unknown. Use only these: {', '.join(RULES)}.")
@@ -221,6 +226,8 @@ def parse(content):
 
 def for_server(files, serials):
     """Returns the answers of the one file that names a disk of this server. `files` has the bytes for each name."""
+    if not files:
+        raise Refusal("The medium has no file *.toml outside of folders. Check the whole name, because Windows hides an ending .txt.")
     found = {}
     for name, content in sorted(files.items()):
         try:

@@ -83,6 +83,15 @@ class AnswerFiles(InstallerTest):
         self.refused("Save it as UTF-8", parse, text.encode("cp1252"))
         self.refused("Save it as UTF-8", parse, text.encode("utf-16")[:-1])
 
+    def test_the_mistakes_of_windows_get_their_cause(self):
+        start = file(password=None)
+        for value, cause in [('"secret\u00a0garden"', "invisible"), (r'"secret\north-77"', "backslash"), ("83029571461", "in quotes"),
+                             (r'"secret\North-77"', "backslash"), ("\u201csecret garden\u201d", "straight quotes")]:
+            self.refused(cause, parse, start + f"password = {value}".encode())
+        self.assertEqual(parse(start + rb"password = 'green\north\\77'").password, r"green\north\\77")
+        self.refused("colons", parse, file(cards=["3C-EC-EF-01-02-03"]))
+        self.refused(".txt", for_server, {}, ["S1"])
+
     def test_deep_nesting_is_a_refusal(self):
         for start in b"[", b"{a=":
             self.refused("brackets", parse, file() + b"dns = " + start * 10000)
