@@ -130,6 +130,20 @@ struct SavedFileTests {
         #expect(try run("backup target create vault sftp://ovm@127.0.0.1:1/srv --ssh-key \(putty)").errors.contains("PuTTYgen"))
     }
 
+    @Test("the client secret that comes with another mailbox does not become its password")
+    func otherMailbox() throws {
+        let secret = try SavedForm.littleEndian.bytes(of: "s3cret\r\n")
+        let client = "--mail-client-id app-1 --mail-token-url https://127.0.0.1:1/token"
+        try output("alert set --mail-server smtp://127.0.0.1:1 --mail-user a@example.org \(client)", input: secret)
+
+        #expect(try run("alert set --mail-user b@example.org", input: secret).errors.contains("--mail-client-secret"))
+        try output("alert set --mail-user b@example.org --mail-client-secret", input: secret)
+        #expect(try output("alert settings").contains("app-1"))
+        try output("alert set --mail-user b@example.org --mail-password", input: secret)
+        #expect(try !output("alert settings").contains("app-1"))
+        try output("alert unset mail")
+    }
+
     @Test("a join token is accepted")
     func joinToken() throws {
         let token = try output("pool token create")

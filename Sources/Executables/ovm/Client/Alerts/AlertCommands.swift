@@ -149,7 +149,7 @@ struct AlertCommands: AsyncParsableCommand {
                 }
                 request.webhook = url
             }
-            try await AlertCommands.change(request, options, reason)
+            try await AlertCommands.change(request, options, reason, keepsOAuth: request.mailPassword != nil && !mailPassword)
         }
     }
 
@@ -225,8 +225,15 @@ struct AlertCommands: AsyncParsableCommand {
         }
     }
 
-    private static func change(_ request: ChangeAlertSettingsRequest, _ options: ClientOptions, _ reason: ReasonOption) async throws {
+    /// - Parameter keepsOAuth: whether the request is refused if the pool uses OAuth, because its password may be the client secret.
+    private static func change(
+        _ request: ChangeAlertSettingsRequest, _ options: ClientOptions, _ reason: ReasonOption, keepsOAuth: Bool = false
+    ) async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
+            if keepsOAuth, try await client.call(AlertAPI.showAlertSettings).mailClientID != nil {
+                Console.complain("The pool logs in with OAuth. Add --mail-client-secret to keep that, or --mail-password to end it.")
+                throw ExitCode.failure
+            }
             let settings = try await client.call(AlertAPI.changeAlertSettings, body: request)
             try console.confirm(settings, AlertText.sentence(of: settings))
         }
