@@ -52,7 +52,7 @@ common_files() {
     put "usr/share/ansible/collections/${file#Deploy/ansible/}" <"$file"
   done
   put usr/share/ovm/terraform/install.sh 755 <Deploy/terraform/install.sh
-  for file in Deploy/terraform/provider/*.py; do
+  for file in Deploy/terraform/requirements.txt Deploy/terraform/provider/*.py; do
     put "usr/share/ovm/${file#Deploy/}" <"$file"
   done
   put "usr/share/doc/$package/copyright" <Deploy/debian/copyright

@@ -1,5 +1,5 @@
 #!/bin/sh
-# install.sh: installs the provider for this user, or updates it. pip fetches the library `tf`.
+# install.sh: installs the provider for this user, or updates it. pip fetches the libraries in requirements.txt.
 set -eu
 
 version=0.1.0
@@ -9,8 +9,8 @@ if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>
   exit 1
 fi
 "$folder/venv/bin/python" -c 'import pip' 2>/dev/null || python3 -m venv --clear "$folder/venv"
-# provider/__main__.py replaces a private class of this version.
-"$folder/venv/bin/python" -m pip install --quiet --disable-pip-version-check --only-binary :all: tf==1.2.0
+"$folder/venv/bin/python" -m pip install --quiet --disable-pip-version-check --only-binary :all: \
+  --require-hashes --requirement "$(dirname "$0")/requirements.txt"
 rm -rf "$folder/provider"
 cp -R "$(dirname "$0")/provider" "$folder"
 
