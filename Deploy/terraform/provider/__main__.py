@@ -2,16 +2,21 @@
 
 import signal
 
-from tf import iface, runner
+from tf import iface, provider, runner
 from tf.schema import Schema
 
 from client import INTERRUPTED, Client, Failure
 from fields import NUMBER, Field, is_known
 from machine import Machine
 from objects import BackupPlan, Disk, Group, Network, Rule
+from run import Run
+from servicer import Servicer
+from sources import MachineSource, NetworkSource, TemplateSource
 
 
 class Provider(iface.Provider):
+    run = Run()
+
     def full_name(self):
         return "ovm.invalid/ovm/ovm"
 
@@ -22,7 +27,7 @@ class Provider(iface.Provider):
         return Schema([Field("pool", computed=False), Field("timeout_seconds", NUMBER, computed=False)])
 
     def get_data_sources(self):
-        return []
+        return [MachineSource, NetworkSource, TemplateSource]
 
     def get_resources(self):
         return [Machine, Disk, Network, Rule, BackupPlan, Group]
@@ -35,10 +40,10 @@ class Provider(iface.Provider):
     def configure_provider(self, diags, config):
         self._config = config
 
-    def connect(self, warn):
+    def connect(self, warn, kind=Client):
         if not is_known(self._config):
             raise Failure("The settings of the provider are not known yet. Use values that depend on no resource.")
-        return Client(self._config["pool"], self._config["timeout_seconds"] or 1800, warn)
+        return kind(self._config["pool"], self._config["timeout_seconds"] or 1800, warn)
 
 
 class GentleStop(runner._ShutdownInterceptor):
@@ -54,4 +59,5 @@ class GentleStop(runner._ShutdownInterceptor):
 
 signal.signal(signal.SIGINT, signal.SIG_IGN)
 runner._ShutdownInterceptor = GentleStop
+provider.ProviderServicer = Servicer
 runner.run_provider(Provider())

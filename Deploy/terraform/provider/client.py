@@ -10,6 +10,8 @@ import ssl
 import threading
 import time
 import uuid
+from collections.abc import Callable
+from typing import Any
 from urllib.parse import quote, urlencode
 
 from cryptography import x509
@@ -18,13 +20,20 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 INTERRUPTED = threading.Event()
 # The election of a master takes less.
 RETRY_SECONDS = 60
+ANSWER_SECONDS = 30
 
 
 class Failure(Exception):
     """A text with the cause, and with what to do."""
 
 
-class NotFound(Failure):
+class Refused(Failure):
+    def __init__(self, problem: dict[str, Any]) -> None:
+        super().__init__(words(problem))
+        self.problem = problem
+
+
+class NotFound(Refused):
     """The pool has no such object, or the account does not see it."""
 
 
@@ -56,7 +65,7 @@ class PinnedConnection(http.client.HTTPConnection):
         if hashlib.sha256(key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest() != self._key:
             secure.close()
             raise ConnectionError("the server does not have the key that the pool file names")
-        secure.settimeout(30)
+        secure.settimeout(ANSWER_SECONDS)
         self.sock = secure
 
 
@@ -76,13 +85,16 @@ class Client:
             self._load(name)
         except OSError as error:
             raise Failure(f"The pool file {name} cannot be used: {error.strerror}. Set `pool` or OVM_POOL to a pool file.") from None
+        except UnicodeDecodeError:
+            raise Failure(f"The pool file {name} is no text in UTF-8 or UTF-16. Save it as UTF-8.") from None
         except (ValueError, LookupError, TypeError, http.client.InvalidURL):
             raise Failure(f"{name} is no valid pool file. Make one with `ovm account create NAME --role user --pool-file FILE`.") from None
 
     def _load(self, name):
-        with open(os.path.expanduser(name), encoding="utf-8") as file:
+        with open(os.path.expanduser(name), "rb") as file:
             if os.fstat(file.fileno()).st_mode & 0o077:
                 raise Failure(f"Other users can access the pool file {name}. Run `chmod 600 {name}`.")
+            # From bytes, this call also reads a byte order mark and UTF-16.
             content = json.load(file)
         self.pool = content["pool"]
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -121,13 +133,9 @@ class Client:
                 return
             query["after"] = page["next"]
 
-    def write(self, method, target, body=None):
+    def write(self, method, target, body=None, seconds=ANSWER_SECONDS):
         """Waits for the task of an answer with the status 202. A new object has its task in the answer."""
-        headers = {"Idempotency-Key": str(uuid.uuid4())}
-        if body is not None:
-            headers["Content-Type"] = "application/json"
-            body = json.dumps(body, ensure_ascii=False).encode()
-        document, response = self._send(method, target, body, headers)
+        document, response = self._send(method, target, body, {"Idempotency-Key": str(uuid.uuid4())}, seconds)
         for warning in document["meta"].get("warnings", []):
             self.warn(words(warning))
         if response.status == 202:
@@ -152,8 +160,11 @@ class Client:
                 raise Failure(f"The provider has waited for {self._timeout} s (`timeout_seconds`). {complaint}")
         return found
 
-    def _send(self, method, target, body, headers):
+    def _send(self, method, target, body, headers, seconds=ANSWER_SECONDS):
         """Each attempt of a write has the same Idempotency-Key, so the pool carries it out once."""
+        if body is not None:
+            headers["Content-Type"] = "application/json"
+            body = json.dumps(body, ensure_ascii=False).encode()
         end = time.monotonic() + min(self._timeout, RETRY_SECONDS)
         causes = {}
         while True:
@@ -161,8 +172,10 @@ class Client:
                 connection = self._connections[address]
                 try:
                     connection.request(method, f"/v1/{target}", body, self._headers | headers)
+                    connection.sock.settimeout(seconds)
                     response = connection.getresponse()
-                    document = json.load(response)
+                    content = response.read()
+                    document = {} if response.status == 204 else json.loads(content)
                 except (OSError, ValueError, http.client.HTTPException) as error:
                     connection.close()
                     causes[address] = f"{address}: {error}."
@@ -175,7 +188,24 @@ class Client:
                 Client._answering = address
                 if response.status < 300:
                     return document, response
-                raise (NotFound if response.status == 404 else Failure)(words(document))
+                raise (NotFound if response.status == 404 else Refused)(document)
             if time.monotonic() > end or INTERRUPTED.wait(1):
-                doubt = [] if method == "GET" else ["The pool may have made the change. Import an object that it has created."]
+                is_write = "Idempotency-Key" in headers
+                doubt = ["The pool may have made the change. Import an object that it has created."] if is_write else []
                 raise Failure("\n".join(["No server has completed the request.", *causes.values(), *doubt, "Run `ovm pool status`."]))
+
+
+class DryClient(Client):
+    """Only asks whether the pool would accept each write. An earlier step of the run can remove an obstacle: `excuses` finds those."""
+
+    excuses: Callable[[dict[str, Any]], bool]
+
+    def write(self, method: str, target: str, body: Any = None, seconds: int = ANSWER_SECONDS) -> dict[str, Any]:
+        # A server of release 0.1.0 has no dry runs. None is left when the pool has format 2.
+        if method != "DELETE" and self.get("pool")["formatVersion"] >= 2:
+            try:
+                self._send(method, f"{target}?dryRun=true", body, {})
+            except Refused as refused:
+                if not self.excuses(refused.problem):
+                    raise
+        return {}

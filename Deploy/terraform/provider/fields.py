@@ -3,6 +3,7 @@
 import json
 import re
 from ipaddress import ip_address, ip_network
+from typing import Any
 
 from msgpack import ExtType
 from tf.gen import tfplugin_pb2 as protocol
@@ -26,6 +27,25 @@ def is_known(value):
 
 def given(values):
     return {key: value for key, value in values.items() if value is not None and is_known(value)}
+
+
+def saved_text(text: str) -> str:
+    """Terraform's `file` keeps the byte order mark and CRLF."""
+    return text.removeprefix("\ufeff").replace("\r\n", "\n")
+
+
+def filled_lines(text: str) -> list[str]:
+    """A later line has a byte order mark if somebody has joined two files."""
+    return [line for line in (saved_text(each).strip() for each in text.splitlines()) if line]
+
+
+def one_line(text: str) -> str:
+    return " ".join(filled_lines(text)).replace("\t", " ")
+
+
+def key_lines(texts: list[str]) -> list[str]:
+    """Each text can be a file with several SSH keys, and with comments."""
+    return list(dict.fromkeys(line for text in texts for line in filled_lines(text) if not line.startswith("#")))
 
 
 def with_short_addresses(text):
@@ -82,19 +102,23 @@ class Plain(TfType):
 class Field(Attribute):
     """An attribute. By default it is optional, and has the value of the pool if it is omitted.
 
-    `key` is its name in the API, if requests have the value unchanged. `spelling` makes texts equal that mean the same to the pool.
+    `key` is its name in the API, if requests have the value as `clean` returns it. `spelling` makes texts equal that mean the same to the
+    pool.
     """
 
-    def __init__(self, name, form=TEXT, key=None, spelling=None, required=False, optional=True, computed=True, **more):
+    def __init__(self, name, form=TEXT, key=None, spelling=None, clean=None, required=False, optional=True, computed=True, **more):
         super().__init__(
             name, Plain(form), required=required, optional=optional and not required, computed=computed and not required, **more)
         self.key = key
         self.is_always_read = computed
+        self.clean = clean or (lambda value: value)
         self._spelling = spelling or (lambda text: text)
 
     def is_same(self, one, other):
         if one is None or other is None:
             return one is other
+        one = self.clean(one)
+        other = self.clean(other)
         if not isinstance(one, list):
             return self._spelling(one) == self._spelling(other)
         collect = set if self.type.form == SET else list
@@ -107,6 +131,9 @@ class ObjectList(Field):
     def __init__(self, name, *members):
         super().__init__(name)
         self._members = members
+
+    def form(self) -> list[Any]:
+        return ["list", ["object", {member.name: member.type.form for member in self._members}]]
 
     def to_pb(self):
         nested = protocol.Schema.Object(attributes=[member.to_pb() for member in self._members], nesting=protocol.Schema.Object.LIST)

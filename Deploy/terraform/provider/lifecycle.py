@@ -1,16 +1,22 @@
 """The steps that all resources share."""
 
+from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import Any
 
 from tf import iface
 from tf.schema import Schema
 
-from client import Failure, path
+from client import DryClient, Failure, path
 from fields import given, is_known
+from run import Thing
+
+# The attributes of a resource, or a document of the API.
+Values = dict[str, Any]
 
 
 def body(fields, values):
-    return {field.key: values[field.name] for field in fields if field.key and field.name in values}
+    return {field.key: field.clean(values[field.name]) for field in fields if field.key and field.name in values}
 
 
 def values(fields, document):
@@ -22,11 +28,25 @@ def difference(noun, present, wanted):
     return {f"add{noun}": sorted({*wanted} - {*present}), f"remove{noun}": sorted({*present} - {*wanted})}
 
 
+def depends_on_state(problem: Values) -> bool:
+    """The other refusals are about the values of a request alone."""
+    return "refusal" in problem or problem["status"] in (404, 409)
+
+
+def listed(things: list[Thing]) -> str:
+    return ", ".join(thing.name for thing in things[:5]) + (f" and {len(things) - 5} more" if len(things) > 5 else "")
+
+
 class PoolObject(iface.Resource):
     """A resource with a NAME and FIELDS, whose objects are in the COLLECTION of the API. Each call of Terraform has its own instance."""
 
+    # The plan of a creation can lack values. Without an essential one it has no dry run. Without an auxiliary one, that is still exact.
+    ESSENTIAL: set[str] = set()
+    AUXILIARY: set[str] = set()
+
     def __init__(self, provider):
         self._provider = provider
+        self.run = provider.run
 
     @classmethod
     def get_name(cls):
@@ -52,9 +72,41 @@ class PoolObject(iface.Resource):
     def review(self, current, planned):
         """Refuses a change while it is planned, and marks the outputs that it can affect."""
 
+    def needs(self, planned: Values, config: Values) -> set[Thing]:
+        """The objects that this one refers to after the run. Both arguments have only known values."""
+        return set()
+
+    def claims(self, planned: Values) -> set[Thing]:
+        """The addresses that no other resource may have."""
+        return set()
+
+    def is_deleted(self, state: Values) -> bool:
+        """Whether the object leaves the pool with its resource."""
+        return True
+
+    def users(self, document: Values) -> list[str]:
+        """The names of the machines that prevent the deletion."""
+        return []
+
+    def check_removal(self, document: Values, state: Values) -> None:
+        """Refuses a deletion for another cause."""
+
+    def rehearse_creation(self, wanted: Values, is_exact: bool) -> None:
+        """`is_exact` is false if the pool will change before, or if Terraform does not know all values yet."""
+        with self.dry(is_exact and not self.needs_pending(wanted)):
+            self.api.write("POST", self.COLLECTION, self.creation(wanted))
+
+    def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
+        with self.dry(not self.needs_pending(new)):
+            self.change(document, new, planned)
+
+    def creation(self, wanted: Values) -> Values:
+        """The body of the request that creates the object."""
+        return body(self.FIELDS, wanted)
+
     def make(self, wanted):
         """Creates the object with one write. Returns the attributes that identify it."""
-        self.api.write("POST", self.COLLECTION, body(self.FIELDS, wanted))
+        self.api.write("POST", self.COLLECTION, self.creation(wanted))
         return {}
 
     def complete(self, state):
@@ -75,12 +127,58 @@ class PoolObject(iface.Resource):
             if isinstance(value, (list, dict)) and None in (value.values() if isinstance(value, dict) else value):
                 diags.add_error(f"`{name}` has an element that is null", "Remove that element.", path=[name])
 
-    def plan(self, ctx, current, planned):
-        planned |= {field.name: current[field.name] for field in self.FIELDS if field.computed and planned[field.name] is None}
-        if planned != current:
-            with self._call(ctx, current):
-                self.review(current, planned)
+    def plan_creation(self, ctx: Any, caller: str, former: str | None, planned: Values, config: Values) -> Values:
+        """`caller` identifies the resource within the run. `former` is the name of the object that the new one replaces."""
+        planned |= {field.name: field.default for field in self.FIELDS if field.computed and planned[field.name] is None}
+        wanted = given(planned)
+        if "name" not in wanted or self.run.is_destroying:
+            return planned
+        with self._call(ctx, planned):
+            thing = self.thing(wanted["name"])
+            self._announce(thing, caller, planned, config)
+            self.run.note_pending(thing, wanted)
+            # Terraform does not say that it replaces a tainted object.
+            former = former or (thing.name if self.run.manages(thing) else None)
+            is_freed = former is not None and self._is_deleted_first(former, planned)
+            unknown = {name for name, value in config.items() if not is_known(value)}
+            if not unknown & self.ESSENTIAL.union(field.name for field in self.FIELDS if field.required):
+                self.rehearse_creation(wanted, not is_freed and not unknown - self.AUXILIARY)
         return planned
+
+    def plan_change(self, ctx: Any, caller: str, current: Values, planned: Values, config: Values) -> Values:
+        planned |= {field.name: current[field.name] for field in self.FIELDS if field.computed and planned[field.name] is None}
+        if self.run.is_destroying:
+            self.run.note_needs(self.thing(current["name"]), set())
+            return planned
+        with self._call(ctx, current):
+            self._announce(self.thing(current["name"]), caller, planned, config)
+            if planned != current and not self.replacing(current, planned):
+                self.review(current, planned)
+                if is_known(planned["name"]):
+                    self.run.note_pending(self.thing(planned["name"]), given(planned))
+                # The pool deletes a rule with its last machine, which an earlier step of the run may have replaced.
+                if document := self.fetch(current):
+                    self.rehearse_change(document, self._new(document, current, self._wanted(current, planned)), planned)
+        return planned
+
+    def replacing(self, current: Values, planned: Values) -> list[str]:
+        return [field.name for field in self.FIELDS if field.requires_replace and planned[field.name] != current[field.name]]
+
+    def plan_deletion(self, ctx: Any, caller: str, current: Values) -> None:
+        with self._call(ctx, current):
+            thing = self.thing(current["name"])
+            document = self.fetch(current) if self.is_deleted(current) else None
+            if document:
+                self.run.claim(thing, caller)
+                self.run.note_deleted(thing)
+            self.run.note_needs(thing, set())
+            if not document:
+                return
+            self.check_removal(document, current)
+            if users := self.run.remaining(self._users(document), must_be_deleted=False):
+                raise Failure(
+                    f"These machines use it, and this run has no plan for them: {listed(users)}. Take it from them first. "
+                    "If this configuration has the machines, raise `-parallelism`, or change them in a run of their own.")
 
     def create(self, ctx, planned):
         state = None
@@ -98,15 +196,19 @@ class PoolObject(iface.Resource):
 
     def update(self, ctx, current, planned):
         with self._call(ctx, current):
-            wanted = {name: value for name, value in given(planned).items() if value != current[name]}
+            wanted = self._wanted(current, planned)
             self.converge(current, wanted, planned)
             return self._result(current | wanted, planned)
         return current
 
     def delete(self, ctx, current):
         with self._call(ctx, current):
-            if document := self.fetch(current):
-                self.remove(document, current)
+            if users := self._remove_unless_used(current):
+                # Terraform deletes an object before it changes the machines that leave it.
+                self.run.defer(self.thing(current["name"]), lambda: self._retry_removal(current))
+                self._warn(
+                    f"It is deleted when these machines have left it: {listed(users)}. "
+                    f"If one stays, or if the run fails before, it remains in the pool: `ovm {self.NAME} show {current['name']}`.")
             return None
         return current
 
@@ -129,13 +231,78 @@ class PoolObject(iface.Resource):
             return document
         raise Failure(f"The pool has no {state['name']}, or your account does not see it. Check the name, then plan again.")
 
+    @classmethod
+    def thing(cls, name: str) -> Thing:
+        return Thing(cls.NAME, name)
+
+    def needs_pending(self, wanted: Values) -> bool:
+        return any(self.run.pending(thing) is not None for thing in self.needs(wanted, wanted))
+
+    @contextmanager
+    def dry(self, is_exact: bool, excused: tuple[str, ...] = ()) -> Iterator[None]:
+        """Turns the writes of `api` into dry runs. `excused` has the types of refusals that do not count, even for an exact one."""
+        real = self._client
+        self._client = self._provider.connect(lambda text: None, DryClient)
+        self._client.excuses = lambda problem: problem.get("refusal") in excused if is_exact else depends_on_state(problem)
+        try:
+            yield
+        finally:
+            self._client.close()
+            self._client = real
+
     def converge(self, state, wanted, planned):
-        """Compares with the pool and not with the state, because the change of another resource can have changed this object."""
         document = self.existing(state)
+        self.change(document, self._new(document, state, wanted), planned)
+
+    @staticmethod
+    def _wanted(current: Values, planned: Values) -> Values:
+        return {name: value for name, value in given(planned).items() if value != current[name]}
+
+    def _new(self, document: Values, state: Values, wanted: Values) -> Values:
+        """Compares with the pool and not with the state, because the change of another resource can have changed this object."""
         present = self.describe(document, state)
         fields = [field for field in self.FIELDS if field.name in wanted and field.name in present]
-        new = {field.name: wanted[field.name] for field in fields if not field.is_same(wanted[field.name], present[field.name])}
-        self.change(document, new, planned)
+        return {field.name: wanted[field.name] for field in fields if not field.is_same(wanted[field.name], present[field.name])}
+
+    def _announce(self, thing: Thing, caller: str, planned: Values, config: Values) -> None:
+        """`thing` has the present name of the object."""
+        known = given(planned)
+        self.run.note_needs(thing, self.needs(known, given(config)))
+        for each in sorted({thing, self.thing(known.get("name", thing.name)), *self.claims(known)}):
+            self.run.claim(each, caller)
+
+    def _is_deleted_first(self, former: str, planned: Values) -> bool:
+        """Whether the object that a new one replaces will be gone before the creation."""
+        document = self.api.find(path(self.COLLECTION, former)) if self.is_deleted(planned) else None
+        if not document:
+            return False
+        users = self._users(document)
+        if former != planned["name"]:
+            self.run.note_deleted(self.thing(former))
+            return not users
+        if remaining := self.run.remaining(users, must_be_deleted=True):
+            raise Failure(
+                f"It cannot be replaced under its name while these machines use it: {listed(remaining)}. "
+                "Give the new one another name, or take it from the machines in a run of its own.")
+        return True
+
+    def _users(self, document: Values) -> list[Thing]:
+        return [Thing("vm", name) for name in sorted(set(self.users(document)))]
+
+    def _remove_unless_used(self, state: Values) -> list[Thing]:
+        """Returns the machines that prevent the deletion."""
+        document = self.fetch(state)
+        users = self._users(document) if document and self.is_deleted(state) else []
+        if document and not users:
+            self.check_removal(document, state)
+            self.remove(document, state)
+        return users
+
+    def _retry_removal(self, state: Values) -> bool:
+        try:
+            return not self._remove_unless_used(state)
+        finally:
+            self.api.close()
 
     def _observed(self, document, state):
         """A value keeps the spelling of the state. An attribute that is not computed stays null."""
@@ -154,7 +321,8 @@ class PoolObject(iface.Resource):
         self._warn = lambda text: ctx.diagnostics.add_warning(f"{subject}: {text}")
         self._client = None
         try:
-            yield
+            with self.run.call():
+                yield
         except Failure as failure:
             ctx.diagnostics.add_error(subject, str(failure))
         finally:

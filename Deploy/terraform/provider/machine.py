@@ -5,8 +5,12 @@ import re
 from tf.types import Unknown
 
 from client import Failure, path
-from fields import FLAG, LIST, MAP, NUMBER, SET, TEXT, Field, ObjectList, firewall_rule, given, with_short_addresses
-from lifecycle import PoolObject, body, values
+from fields import (
+    FLAG, LIST, MAP, NUMBER, SET, TEXT, Field, ObjectList, firewall_rule, given, key_lines, one_line, with_short_addresses)
+from interfaces import Interfaces, addressing, arranged, bare, check_fit
+from lifecycle import PoolObject, Values, body, values
+from run import Thing
+from write_only import Secret
 
 # The pool moves an omitted limit with the size. So the state must tell it from a chosen one.
 LIMITS = [
@@ -16,7 +20,7 @@ LIMITS = [
 HARDWARE = [*LIMITS, Field("firmware", TEXT, "firmware"), Field("cpu", TEXT, "cpu"), Field("os", TEXT, "os")]
 SETTINGS = [
     Field("name", TEXT, "name", required=True),
-    Field("description", TEXT, "description"),
+    Field("description", TEXT, "description", clean=one_line),
     Field("memory_mib", NUMBER, "memoryMiB"),
     Field("vcpus", NUMBER, "virtualCPUs"),
     Field("autostart", FLAG, "autostart"),
@@ -27,12 +31,10 @@ SETTINGS = [
 ]
 ORIGIN = [Field("template", TEXT, "template", computed=False), Field("repository", TEXT, "repository", computed=False)]
 ACCESS = [Field("group", TEXT, "group"), Field("firewall", SET, "firewall", firewall_rule)]
-SECRETS = [
-    Field("user_data", TEXT, "userData", computed=False, sensitive=True),
-    Field("network_config", TEXT, "networkConfig", computed=False, sensitive=True),
-]
+SECRETS = [Secret("user_data", "userData"), Secret("network_config", "networkConfig")]
+SECRET_FIELDS = [*SECRETS, *(secret.digest for secret in SECRETS)]
 CLOUD_INIT = [
-    Field("ssh_keys", SET, "keys", lambda text: " ".join(text.split())),
+    Field("ssh_keys", SET, "keys", lambda text: " ".join(text.split()), clean=key_lines),
     Field("user", TEXT, "user"),
     Field("hostname", TEXT, "hostName"),
     Field("dns", LIST, "nameServers", with_short_addresses),
@@ -40,30 +42,19 @@ CLOUD_INIT = [
     *SECRETS,
 ]
 OUTPUTS = [Field("address", optional=False), Field("addresses", LIST, optional=False), Field("mac_addresses", LIST, optional=False)]
+OPTIONS = [
+    Field("allow_restart", FLAG, computed=False),
+    Field("force_stop_after_seconds", NUMBER, computed=False),
+    Field("wait_for_address", FLAG, computed=False),
+    Field("delete_disks", FLAG, computed=False),
+]
+# The refusals that end when the machine is off.
+WHILE_RUNNING = ("machine-state-forbids", "force-needed", "no-server-fits")
 
 
 def is_running(machine):
     """A paused or suspended guest counts as running, so that the provider leaves it alone. So does one that the pool will start."""
     return "stop" in machine["operations"] if machine["status"] == "PoweredOff" else machine["status"] != "Error"
-
-
-def cloud_init(wanted):
-    request = body(CLOUD_INIT, wanted)
-    return request | ({"keys": [key.strip() for key in request["keys"]]} if "keys" in request else {})
-
-
-def addressing(interface):
-    return given({key: interface[key] for key in ("addresses", "gateways")})
-
-
-def described_interface(present, wanted):
-    """The wanted addresses stand if the interface has them. They can omit the prefix length, and one IP version."""
-    described = {"network": present["bridge"]}
-    for key in ("addresses", "gateways"):
-        found = present.get(key, [])
-        spellings = {with_short_addresses(form) for text in found for form in (text, text.partition("/")[0])}
-        described[key] = wanted.get(key) if all(with_short_addresses(text) in spellings for text in wanted.get(key) or []) else found
-    return described
 
 
 def needing_stop(machine, new):
@@ -82,21 +73,24 @@ def needing_stop(machine, new):
 
 class Machine(PoolObject):
     NAME = "vm"
+    COLLECTION = "vms"
     FIELDS = [
         Field("id", optional=False),
         Field("number", NUMBER, optional=False),
-        *SETTINGS, *ORIGIN, *ACCESS, *CLOUD_INIT, *OUTPUTS,
+        *SETTINGS, *ORIGIN, *ACCESS, *CLOUD_INIT, *(secret.digest for secret in SECRETS), *OUTPUTS,
         Field("disks_mib", ["list", NUMBER]),
         Field("attached_disks", MAP),
         ObjectList(
             "interfaces", Field("network", required=True), Field("addresses", SET, computed=False), Field("gateways", SET, computed=False)),
         Field("tags", MAP),
         Field("running", FLAG, default=True),
-        Field("allow_restart", FLAG, computed=False),
-        Field("force_stop_after_seconds", NUMBER, computed=False),
-        Field("wait_for_address", FLAG, computed=False),
-        Field("delete_disks", FLAG, computed=False),
+        *OPTIONS,
     ]
+    ESSENTIAL = {"template", "memory_mib", "disks_mib", "interfaces"}
+    AUXILIARY = {"description", "tags", "firewall", "attached_disks", *(field.name for field in CLOUD_INIT)}
+
+    # The order of the interfaces after a change of this call.
+    _macs: list[str] | None = None
 
     def target(self, document, *more):
         return path("vms", document["uuid"], *more)
@@ -110,21 +104,22 @@ class Machine(PoolObject):
             raise Failure(
                 f"The machine was deleted, and the newer machine {machine['name']} has its UUID. Run `tofu state rm` for the resource. "
                 "If the newer machine is yours, for example after a restore, import it.")
+        if machine:
+            macs = state["mac_addresses"] if self._macs is None else self._macs
+            machine["interfaces"] = arranged(machine["interfaces"], state["interfaces"], macs)
         # After a restore in place, the pool counts all disks as made with the machine. The state knows which ones were only attached.
         return machine and machine | {"attachedDevices": set(state["attached_disks"] or {})}
 
     def describe(self, document, state):
         guest = document.get("cloudInit", {})
         own, attached = self._disks(document)
-        wanted = dict(enumerate(state["interfaces"] or []))
         # A guest chooses the addresses that the pool sees. It could send a provisioner to another computer.
         addresses = document.get("addresses" if state["wait_for_address"] else "fixedAddresses", [])
+        listed = [bare(each.get("addresses", []) + each.get("seenAddresses", [])) for each in document["interfaces"]]
+        addresses.sort(key=lambda address: next((place for place, own in enumerate(listed) if address in own), len(listed)))
         present = values(SETTINGS + ACCESS, document | document["requirements"]) | values(CLOUD_INIT, guest)
-        for field in SECRETS:
-            # The pool shows only the size of a secret.
-            size = guest.get(f"{field.key}Bytes", 0)
-            known = state[field.name] or ""
-            present[field.name] = known if len(known.encode()) == size else f"{size} other bytes"
+        for secret in SECRETS:
+            present |= secret.described(state, guest.get(f"{secret.key}Bytes", 0))
         return present | {
             "id": document["uuid"],
             "number": document["id"],
@@ -132,7 +127,7 @@ class Machine(PoolObject):
             "protect": document["protection"]["setting"],
             "disks_mib": [volume["sizeMiB"] for volume in own],
             "attached_disks": attached,
-            "interfaces": [described_interface(each, wanted.get(index, {})) for index, each in enumerate(document["interfaces"])],
+            "interfaces": [each["element"] for each in document["interfaces"]],
             "tags": self._tags(document),
             "running": is_running(document),
             "address": next(iter(addresses), None),
@@ -179,6 +174,58 @@ class Machine(PoolObject):
         if any(planned[name] != current[name] for name in causes):
             planned |= {field.name: Unknown for field in OUTPUTS}
 
+    def needs(self, planned: Values, config: Values) -> set[Thing]:
+        networks = {Thing("network", each["network"]) for each in planned.get("interfaces", [])}
+        disks = {Thing("disk", name) for name in planned.get("attached_disks", {}).values()}
+        return networks | disks | ({Thing("group", planned["group"])} if "group" in planned else set())
+
+    def claims(self, planned: Values) -> set[Thing]:
+        texts = [f"{address} in network {each['network']}" for each in planned.get("interfaces", []) for address in bare(each["addresses"])]
+        for text in texts:
+            if texts.count(text) > 1:
+                raise Failure(f"Two interfaces have the address {text}. Correct one of them.")
+        return {Thing("address", text) for text in texts}
+
+    def _pending_ranges(self, wanted: Values) -> dict[str, list[str]]:
+        """The ranges of those networks of the interfaces that this run creates or changes."""
+        networks = {each["network"]: self.run.pending(Thing("network", each["network"])) for each in wanted.get("interfaces", [])}
+        return {name: network.get("ranges", []) for name, network in networks.items() if network is not None}
+
+    def _is_pending(self, kind: str, name: str | None) -> bool:
+        return name is not None and self.run.pending(Thing(kind, name)) is not None
+
+    def rehearse_creation(self, wanted: Values, is_exact: bool) -> None:
+        pending = self._pending_ranges(wanted)
+        for element in wanted.get("interfaces", []):
+            if element["network"] in pending:
+                check_fit(element, pending[element["network"]])
+        # The dry run leaves out the objects that the pool does not have yet. They can also change its choice of a network.
+        present = dict(wanted)
+        if self._is_pending("group", wanted.get("group")):
+            del present["group"]
+        if "interfaces" in wanted or present != wanted or self.run.has_pending("network"):
+            present["interfaces"] = [each for each in wanted.get("interfaces", []) if each["network"] not in pending]
+        with self.dry(is_exact):
+            self.api.write("POST", "vms", self.creation(present))
+            for name in wanted.get("attached_disks", {}).values():
+                if not self._is_pending("disk", name):
+                    self.api.get(path("volumes", name))
+
+    def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
+        stops = is_running(document) and (planned["running"] is False or bool(needing_stop(document, new)))
+        excused = WHILE_RUNNING if stops else ()
+        rest = {name: value for name, value in new.items() if name not in ("group", "interfaces")}
+        if any(self._is_pending("disk", name) for name in new.get("attached_disks", {}).values()):
+            del rest["attached_disks"]
+        is_exact = not self._is_pending("group", given(planned).get("group"))
+        if "group" in new:
+            with self.dry(is_exact):
+                self._assign(document, new["group"])
+        # The group decides which networks and disks the machine may use.
+        with self.dry(is_exact and planned["group"] == document.get("group"), excused):
+            Interfaces(self.api, document).rehearse(new.get("interfaces", []), self._pending_ranges(new))
+            self._change_settings(document, rest, planned, is_off=stops or not is_running(document))
+
     @staticmethod
     def _check_sizes(present, wanted):
         if len(present) != len(wanted) or any(new < old for old, new in zip(present, wanted)):
@@ -197,7 +244,7 @@ class Machine(PoolObject):
 
     # Changing
 
-    def make(self, wanted):
+    def creation(self, wanted: Values) -> Values:
         request = body(SETTINGS + ORIGIN + ACCESS, wanted)
         request["tags"] = [f"{key}={value}" for key, value in wanted.get("tags", {}).items()]
         if "disks_mib" in wanted:
@@ -208,9 +255,12 @@ class Machine(PoolObject):
         if "interfaces" in wanted:
             request["networks"] = [each["network"] for each in wanted["interfaces"]]
             request["interfaces"] = [addressing(each) for each in wanted["interfaces"]]
-        if guest := cloud_init(wanted):
+        if guest := body(CLOUD_INIT, wanted):
             request["cloudInit"] = guest
-        self._made = self.api.write("POST", "vms", request)
+        return request
+
+    def make(self, wanted):
+        self._made = self.api.write("POST", "vms", self.creation(wanted))
         for note in self._made.get("notes", []):
             self.api.warn(note)
         return {"id": self._made["machine"]["uuid"], "number": self._made["machine"]["id"]}
@@ -253,19 +303,22 @@ class Machine(PoolObject):
             raise Failure(f"The machine is suspended, so its guest cannot shut down. Run `ovm vm resume {machine['name']}`.")
         self.api.write("POST", self.target(machine, "stop"), given({"timeoutSeconds": state["force_stop_after_seconds"]}))
 
+    def _assign(self, machine: Values, group: str) -> None:
+        self.api.write("POST", self.target(machine, "assign"), {"group": group})
+
     def _change_settings(self, machine, new, planned, is_off):
         # The group decides which networks and disks the machine may use. The firewall must be ready before a new interface.
         if "group" in new:
-            self.api.write("POST", self.target(machine, "assign"), {"group": new["group"]})
+            self._assign(machine, new["group"])
         if "firewall" in new:
             self.api.write("PATCH", self.target(machine, "firewall"), {"clear": True, "add": new["firewall"]})
         if "interfaces" in new:
-            self._change_interfaces(machine, new["interfaces"])
+            self._macs = Interfaces(self.api, machine).change(new["interfaces"])
         if "disks_mib" in new or "attached_disks" in new:
             self._change_disks(machine, new)
         if request := body(SETTINGS, new):
             self.api.write("PATCH", self.target(machine), request | (body(LIMITS, given(planned)) if is_off else {}))
-        if request := cloud_init(new):
+        if request := body(CLOUD_INIT, new):
             self.api.write("PATCH", self.target(machine, "cloud-init"), request)
             if not is_off:
                 self.api.warn("The guest reads the new cloud-init settings at its next boot.")
@@ -275,23 +328,6 @@ class Machine(PoolObject):
                 self.api.write("PUT", self.target(machine, "tags", key), value)
             for key in sorted(present.keys() - new["tags"].keys()):
                 self.api.write("DELETE", self.target(machine, "tags", key))
-
-    def _change_interfaces(self, machine, wanted):
-        present = machine["interfaces"]
-        # A wrong name must fail before an interface is detached.
-        for name in sorted({new["network"] for new in wanted} - {old["bridge"] for old in present}):
-            self.api.get(path("networks", name))
-        for old in present[len(wanted):]:
-            self.api.write("DELETE", self.target(machine, "interfaces", old["mac"]))
-        for old, new in zip(present, wanted):
-            target = self.target(machine, "interfaces", old["mac"])
-            if old["bridge"] != new["network"]:
-                self.api.write("PATCH", target, {"network": new["network"]})
-            if addressing(new) and (described_interface(old, new) != new or [] in new.values()):
-                self.api.write("PATCH", target, addressing(new))
-        for new in wanted[len(present):]:
-            request = {"interface": f"bridge={new['network']}", "settings": addressing(new)}
-            self.api.write("POST", self.target(machine, "interfaces"), request)
 
     def _change_disks(self, machine, new):
         own, attached = self._disks(machine)
@@ -314,13 +350,15 @@ class Machine(PoolObject):
         for device, place in added.items():
             self.api.write("POST", self.target(machine, "disks"), {"disk": f"{place},raw,{device},w"})
 
-    def remove(self, document, state):
+    def check_removal(self, document: Values, state: Values) -> None:
         name = document["name"]
         # The pool would refuse only after the guest was shut down.
         if document["isLocked"]:
             raise Failure(f"The machine is locked. Run `ovm vm unlock {name}`.")
         if not state["delete_disks"] and any(self.api.all("snapshots", "snapshots", vm=document["uuid"])):
             raise Failure(f"The machine has snapshots. If you no longer need them, run `ovm snapshot delete {name} SNAPSHOT` for each.")
+
+    def remove(self, document, state):
         own, attached = self._disks(document)
         if "delete" not in document["operations"] and document["status"] != "PoweredOff":
             self._stop(document, state)

@@ -1,13 +1,26 @@
 """All resources but the virtual machine."""
 
-from client import Failure, path
+from client import ANSWER_SECONDS, INTERRUPTED, Failure, path
 from fields import FLAG, LIST, NUMBER, SET, TEXT, Field, address_span, firewall_rule, given, is_known, with_short_addresses
-from lifecycle import PoolObject, body, difference, values
+from lifecycle import PoolObject, Values, body, difference, values
+from run import Thing
 
 FIXED_NAME = Field("name", TEXT, "name", required=True, requires_replace=True)
 
 
-class Group(PoolObject):
+def named(kind: str, names: list[str] | None) -> set[Thing]:
+    return {Thing(kind, name) for name in names or []}
+
+
+class StepwiseObject(PoolObject):
+    """The pool makes each change of such an object with a command of its own, and a dry run checks one command."""
+
+    def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
+        for name, value in new.items():
+            super().rehearse_change(document, {name: value}, planned)
+
+
+class Group(StepwiseObject):
     NAME = "group"
     COLLECTION = "groups"
     FIELDS = [
@@ -20,8 +33,19 @@ class Group(PoolObject):
     def describe(self, document, state):
         return {name: value or 0 for name, value in values(self.FIELDS, document).items()}
 
+    def users(self, document: Values) -> list[str]:
+        machines = self.api.all("vms", "machines") if document["machineCount"] else []
+        return [machine["name"] for machine in machines if machine.get("group") == document["name"]]
 
-class Disk(PoolObject):
+    def remove(self, document: Values, state: Values) -> None:
+        # An attached disk follows its machine into a group. Terraform does not know that, and deletes disk and group side by side.
+        for _ in range(ANSWER_SECONDS):
+            if all(volume.get("group") != document["name"] for volume in self.api.all("volumes", "volumes")) or INTERRUPTED.wait(1):
+                break
+        super().remove(document, state)
+
+
+class Disk(StepwiseObject):
     NAME = "disk"
     COLLECTION = "volumes"
     FIELDS = [
@@ -61,8 +85,17 @@ class Disk(PoolObject):
         if is_known(planned["repository"]) and planned["repository"] != current["repository"]:
             raise Failure(f"The disk is in {current['repository']}. Move it with `ovm disk move`, or correct `repository`.")
 
+    def needs(self, planned: Values, config: Values) -> set[Thing]:
+        return {Thing("group", config["group"])} if "group" in config else set()
+
+    def is_deleted(self, state: Values) -> bool:
+        return state["delete_data"] is True
+
+    def users(self, document: Values) -> list[str]:
+        return document["machines"]
+
     def make(self, wanted):
-        self._made = self.api.write("POST", "volumes", body(self.FIELDS, wanted))
+        self._made = self.api.write("POST", "volumes", self.creation(wanted))
         return {"id": self._identifier(self._made)}
 
     def complete(self, state):
@@ -98,6 +131,7 @@ class Network(PoolObject):
         Field("firewall", SET, spelling=firewall_rule),
     ]
     FIELDS = FIXED + SETTINGS
+    ESSENTIAL = {"vlan", "bridge"}
 
     def fetch(self, state):
         network = super().fetch(state)
@@ -122,16 +156,32 @@ class Network(PoolObject):
             request["firewall"] = {"clear": True, "add": new["firewall"]}
         return request
 
+    def needs(self, planned: Values, config: Values) -> set[Thing]:
+        return named("group", config.get("groups"))
+
+    def users(self, document: Values) -> list[str]:
+        names = [each["vm"] for each in document["interfaces"]]
+        if document["kind"] != "bridge":
+            return names
+        # An interface that names the bridge itself needs no network.
+        bridges = {name: {each["bridge"] for each in self.api.get(path("vms", name))["interfaces"]} for name in names}
+        return [name for name in names if document["name"] in bridges[name] - {document["bridge"]}]
+
+    def creation(self, wanted: Values) -> Values:
+        return body(self.FIXED, wanted) | {"settings": self._settings(wanted, [])}
+
     def make(self, wanted):
-        self.api.write("POST", "networks", body(self.FIXED, wanted) | {"settings": self._settings(wanted, [])})
+        # The answer waits for the servers, for up to a minute.
+        self._made = self.api.write("POST", "networks", self.creation(wanted), seconds=ANSWER_SECONDS + 60)
         return {}
 
-    def complete(self, state: dict[str, object]) -> None:
-        """Terraform creates the machines next, and they start only on servers that have made the network."""
-        def is_made() -> bool:
-            return all(server["status"] != "pending" for server in self.existing(state)["servers"])
-
-        self.api.until(is_made, f"A server has not made the network yet. See `ovm network show {state['name']}`.", pause=0.2)
+    def complete(self, state: Values) -> None:
+        servers = self._made["servers"]
+        faults = [f"Server {each['server']} cannot make the network. {each['cause']}" for each in servers if each["status"] == "failed"]
+        if faults and all(each["status"] in ("failed", "unknown") for each in servers):
+            raise Failure("\n".join(faults))
+        for fault in faults:
+            self.api.warn(fault)
 
     def change(self, document, new, planned):
         if new:
@@ -140,6 +190,22 @@ class Network(PoolObject):
 
 class MachineSet(PoolObject):
     """An object whose `machines` has names or UUIDs. The pool answers with names."""
+
+    def needs(self, planned: Values, config: Values) -> set[Thing]:
+        return named("vm", config.get("machines")) | named("group", config.get("groups"))
+
+    def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
+        """A deleted machine leaves by itself, even if no request could take it out."""
+        try:
+            super().rehearse_change(document, new, planned)
+        except Failure:
+            leaving = sorted(named("vm", document["machines"]) - named("vm", self.names(new.get("machines", document["machines"]))))
+            if not leaving or self.run.remaining(leaving, must_be_deleted=True):
+                raise
+            rest = {name: value for name, value in new.items() if name != "machines"}
+            super().rehearse_change(document, rest, planned)
+            if {*self.names(new["machines"])} - {*document["machines"]}:
+                raise
 
     def names(self, texts):
         return [(self.api.find(path("vms", text)) or {}).get("name", text) if len(text) == 36 else text for text in texts]
@@ -169,6 +235,7 @@ class Rule(MachineSet):
         Field("machines", SET, "machines"),
         Field("tags", SET, "tags"),
     ]
+    ESSENTIAL = {"machines", "tags"}
 
     def converge(self, state, wanted, planned):
         # The pool deletes a rule with its last machine, also if this run has replaced the machines.
@@ -212,9 +279,9 @@ class BackupPlan(MachineSet):
         if is_known(planned["keep"]) and any(planned["keep"].get(period, 0) < count for period, count in current["keep"].items()):
             self.api.warn("`keep` has a lower number than before. The next run of the plan can delete backups.")
 
-    def make(self, wanted):
+    def creation(self, wanted: Values) -> Values:
         # The API would take empty lists for all machines.
-        return super().make({"all": False, "tags": []} | wanted)
+        return super().creation({"all": False, "tags": []} | wanted)
 
     def change(self, document, new, planned):
         if new:

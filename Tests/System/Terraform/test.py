@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """test.py OVM TOOLS terraform|tofu [TEST...]: tests Deploy/terraform with that program of TOOLS/conda/bin, against a demonstration pool.
 
-TOOLS is also the home folder, so the libraries of the provider stay there for the next run.
+TOOLS is also the home folder, so the libraries of the provider stay there for the next run. TOOLS/older has an OpenTofu without
+write-only attributes. The variables SEEDS and EDITS choose the random edits.
 """
 
 import json
@@ -16,16 +17,21 @@ import sys
 import tempfile
 import threading
 import unittest
+from contextlib import suppress
 from pathlib import Path
+
+from edits import KEYS, Editor
 
 ROOT = Path(__file__).resolve().parents[3]
 OVM = Path(sys.argv.pop(1)).resolve()
 TOOLS = Path(sys.argv.pop(1)).resolve()
 TOFU = TOOLS / "conda/bin" / sys.argv.pop(1)
 FOLDER = Path(tempfile.mkdtemp(prefix="ovm-terraform-"))
-KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMYcuxBIHDIKi2eEeq5V1NLG0EwH6qb74QuKR8kWTQB8 anna"
+KEY = KEYS[0]
 ANNA = FOLDER / "anna.json"
 MANUAL = (ROOT / "docs/how-to/terraform.md").read_text()
+# pip finds the user's settings there.
+PIP_SETTINGS = os.environ.get("XDG_CONFIG_HOME", str(Path.home() / ".config"))
 SMALL = dict(memory_mib=64, interfaces=[])
 
 
@@ -51,8 +57,7 @@ def names(noun):
 def setUpModule():
     unittest.addModuleCleanup(shutil.rmtree, FOLDER)
     unittest.addModuleCleanup(ovm, f"pool demo --dir {FOLDER}/pool --stop")
-    # pip finds the user's settings there.
-    os.environ.setdefault("XDG_CONFIG_HOME", str(Path.home() / ".config"))
+    os.environ["XDG_CONFIG_HOME"] = PIP_SETTINGS
     os.environ.update(HOME=str(TOOLS), OVM_POOL=f"{FOLDER}/pool/pool.json", TF_CLI_ARGS="-no-color", TF_INPUT="0")
     # Terraform would ask its maker for a newer version.
     os.environ["CHECKPOINT_DISABLE"] = "1"
@@ -75,18 +80,21 @@ class Project(unittest.TestCase):
     def setUp(self):
         self.folder = Path(tempfile.mkdtemp(dir=FOLDER))
         self.provider = {}
+        self.program = TOFU
         self.write()
         self.tofu("init")
 
     def write(self, **resources):
         """Each resource is named `it`."""
+        self.write_blocks(resource={f"ovm_{kind}": dict(it=values) for kind, values in resources.items()})
+
+    def write_blocks(self, **blocks):
         content = dict(terraform=dict(required_providers=dict(ovm=dict(source="ovm.invalid/ovm/ovm"))), provider=dict(ovm=self.provider))
-        if resources:
-            content["resource"] = {f"ovm_{kind}": dict(it=values) for kind, values in resources.items()}
+        content |= {name: block for name, block in blocks.items() if block}
         (self.folder / "main.tf.json").write_text(json.dumps(content, indent=2))
 
     def tofu(self, line, status=0):
-        return run(TOFU, f"-chdir={self.folder}", *line.split(), status=status)
+        return run(self.program, f"-chdir={self.folder}", *line.split(), status=status)
 
     def apply(self, counts, **resources):
         """Expects the numbers of added, changed and destroyed resources, and then an empty plan."""
@@ -142,9 +150,10 @@ class Fleet(Project):
             self.assertNotIn("portal", " ".join(names(noun)))
 
     def test_the_manual_has_each_attribute(self):
-        schemas = json.loads(self.tofu("providers schema -json"))["provider_schemas"]["ovm.invalid/ovm/ovm"]["resource_schemas"]
+        schemas = json.loads(self.tofu("providers schema -json"))["provider_schemas"]["ovm.invalid/ovm/ovm"]
+        schemas = [*schemas["resource_schemas"].values(), *schemas["data_source_schemas"].values()]
 
-        self.assertEqual([name for schema in schemas.values() for name in schema["block"]["attributes"] if f"`{name}`" not in MANUAL], [])
+        self.assertEqual([name for schema in schemas for name in schema["block"]["attributes"] if f"`{name}`" not in MANUAL], [])
 
 
 class Changes(Project):
@@ -174,13 +183,41 @@ class Changes(Project):
         self.assertEqual(read("vm show lived")["cloudInit"]["userDataBytes"], 24)
 
         self.refuse("plan", "allow_restart", vm=third)
-        self.refuse("apply -auto-approve", "wrong", vm=third | dict(allow_restart=True, cpu="wrong"))
+        self.refuse("plan", "wrong", vm=third | dict(allow_restart=True, cpu="wrong"))
+        self.refuse("apply -auto-approve", "memory", vm=third | dict(allow_restart=True, max_memory_mib=512))
         self.assertEqual(read("vm show lived")["status"], "Running")
         output += self.apply((0, 1, 0), vm=third | dict(allow_restart=True))
         last = read("vm show lived")
         self.assertEqual((last["status"], last["requirements"]["memoryMiB"], len(last["interfaces"])), ("Running", 1024, 1))
-        self.assertNotIn("hunter", output)
+        self.assertNotIn("hunter", output + "".join(file.read_text() for file in self.folder.glob("terraform.tfstate*")))
         self.assertNotIn(json.loads(ANNA.read_text())["token"], output + (self.folder / "terraform.tfstate").read_text())
+
+    def test_a_rule_loses_a_machine_that_the_run_deletes(self):
+        vm = dict(SMALL, name="pair${count.index}", running=False)
+        rule = dict(name="pair", kind="affinity", machines="${ovm_vm.it[*].id}")
+        self.apply((3, 0, 0), vm=vm | dict(count=2), rule=rule)
+
+        self.refuse("plan", "at least two", vm=vm | dict(count=2), rule=rule | dict(machines=["pair0"]))
+        self.apply((0, 1, 1), vm=vm | dict(count=1), rule=rule)
+
+        self.assertEqual(read("rule show pair")["machines"], ["pair0"])
+
+    def test_an_attached_disk_follows_its_machine_out_of_a_deleted_group(self):
+        vm = dict(SMALL, name="member", running=False, attached_disks=dict(xvdf="${ovm_disk.it.name}"))
+        disk = dict(name="follower", size_mib=8, delete_data=True)
+
+        def apply(group):
+            machine = vm | (dict(group=f"${{ovm_group.{group}.name}}") if group else {})
+            groups = dict(ovm_group={group: dict(name=group)}) if group else {}
+            self.write_blocks(resource=dict(ovm_vm=dict(it=machine), ovm_disk=dict(it=disk)) | groups)
+            self.tofu("apply -auto-approve")
+
+        for group in (None, "ward1", "ward2"):
+            apply(group)
+        self.assertEqual(read("disk show follower")["group"], "ward2")
+        self.tofu("destroy -auto-approve")
+
+        self.assertEqual({"ward1", "ward2"} & {*names("group")}, set())
 
     def test_each_resource_is_imported_and_changed(self):
         group = ["${ovm_group.it.name}"]
@@ -207,6 +244,220 @@ class Changes(Project):
 
         self.assertEqual((read("rule show lab")["machines"], read("network show lab")["groups"]), (["lab2"], ["lab2"]))
         self.assertEqual(read("rule show lab")["scope"], "pool")
+
+
+class Networks(Project):
+    NET = "${ovm_network.it.name}"
+
+    def interfaces(self, name):
+        return [(each["mac"], each["bridge"], each["addresses"]) for each in read(f"vm show {name}")["interfaces"]]
+
+    def test_an_interface_keeps_its_mac_address_in_any_place(self):
+        one, two, three = (dict(network="inner", addresses=[f"10.9.0.{number}"]) for number in (201, 202, 203))
+        vm = dict(SMALL, name="router")
+        self.apply((1, 0, 0), vm=vm | dict(interfaces=[one, two, three]))
+        before = self.interfaces("router")
+
+        self.apply((0, 1, 0), vm=vm | dict(interfaces=[two, three]))
+        self.assertEqual(self.interfaces("router"), before[1:])
+
+        self.apply((0, 1, 0), vm=vm | dict(interfaces=[three, dict(network="shop"), two]))
+        after = self.interfaces("router")
+        self.assertEqual(after[:2], before[1:])
+        self.assertEqual(self.state("vm")["mac_addresses"], [after[1][0], after[2][0], after[0][0]])
+        self.assertEqual(self.state("vm")["address"], "10.9.0.203")
+
+        self.apply((0, 1, 0), vm=vm | dict(interfaces=[dict(network="inner"), two]))
+        self.assertEqual(self.interfaces("router"), before[1:])
+
+    def test_a_machine_moves_in_the_run_that_deletes_its_network(self):
+        network = dict(name="first", kind="private", ranges=["10.6.0.0/24"])
+        vm = dict(SMALL, name="mover", interfaces=[dict(network=self.NET, addresses=["10.6.0.200"])])
+        self.apply((2, 0, 0), network=network, vm=vm)
+        before = read("vm show mover")
+
+        self.refuse("plan", "cannot be replaced", network=network | dict(kind="vlan", vlan=66), vm=vm)
+        self.refuse("plan", "still needs it", vm=vm | dict(interfaces=[dict(network="first")]))
+        self.apply((1, 1, 1), network=network | dict(name="second"), vm=vm)
+        self.assertEqual(self.interfaces("mover"), [(before["interfaces"][0]["mac"], "second", ["10.6.0.200/24"])])
+
+        moved = vm | dict(interfaces=[dict(network="inner")])
+        ovm("vm create stranger --memory 64M --network second")
+        self.refuse("plan", "no plan for them: stranger", vm=moved)
+        ovm("vm delete stranger")
+        self.apply((0, 1, 1))
+
+        self.assertEqual({"first", "second"} & {*names("network")}, set())
+        self.assertEqual(read("vm show mover")["bootedAt"], before["bootedAt"])
+
+    def test_the_plan_has_the_refusals_of_the_pool(self):
+        vm = dict(SMALL, name="never")
+        new = dict(name="never", kind="private", ranges=["10.5.0.0/24"])
+
+        self.refuse("plan", "web01", vm=vm | dict(name="web01"))
+        self.refuse("plan", "nowhere", vm=vm | dict(interfaces=[dict(network="nowhere")]))
+        self.refuse("plan", "10.4.0.7", network=new, vm=vm | dict(interfaces=[dict(network=self.NET, addresses=["10.4.0.7"])]))
+        self.refuse("plan", "shop", network=new | dict(kind="vlan", vlan=20))
+        self.refuse("plan", "Another resource has the vm never", vm=vm | dict(count=2))
+
+
+class Files(Project):
+    def test_files_and_heredocs_work_as_people_save_them(self):
+        pool = self.folder / "pool.json"
+        pool.touch(0o600)
+        (self.folder / "keys").write_bytes(f"\ufeff{KEYS[0]} \r\n\r\n# Ben\r\n{KEYS[1]}\r\n".encode())
+        (self.folder / "script").write_bytes("\ufeff#!/bin/sh\r\necho 1\r\n".encode())
+        (self.folder / "vm.tf").write_text("""
+            resource "ovm_vm" "it" {
+              name        = "saved"
+              memory_mib  = 64
+              interfaces  = []
+              ssh_keys    = [file("keys")]
+              user_data   = file("script")
+              description = <<-END
+                The portal
+                  of the clinic
+              END
+            }""")
+        self.provider["pool"] = str(pool)
+        self.write()
+
+        for encoding, added in [("utf-8-sig", 1), ("utf-16", 0)]:
+            pool.write_text(json.dumps(json.loads(ANNA.read_text()), indent=2) + " \n", encoding, newline="\r\n")
+            self.apply((added, 0, 0))
+
+        machine = read("vm show saved")
+        self.assertEqual((machine["description"], machine["cloudInit"]["keys"]), ("The portal of the clinic", KEYS))
+        self.assertEqual(machine["cloudInit"]["userDataBytes"], len("#!/bin/sh\necho 1\n"))
+
+    def test_data_sources_read_the_objects_of_others(self):
+        sources = dict(template="linux", network="shop", vm="web01")
+        self.write_blocks(
+            data={f"ovm_{kind}": dict(it=dict(name=name)) for kind, name in sources.items()},
+            output={kind: dict(value=f"${{data.ovm_{kind}.it}}") for kind in sources})
+
+        self.apply((0, 0, 0))
+
+        found = {kind: output["value"] for kind, output in json.loads(self.tofu("output -json")).items()}
+        machine = read("vm show web01")
+        self.assertEqual(found["template"]["disks_mib"], [disk["sizeMiB"] for disk in read("template show linux")["disks"]])
+        self.assertEqual((found["network"]["vlan"], found["network"]["gateways"]), (20, ["10.0.20.1"]))
+        self.assertEqual((found["vm"]["id"], found["vm"]["mac_addresses"]), (machine["uuid"], [machine["interfaces"][0]["mac"]]))
+        self.write_blocks(data=dict(ovm_vm=dict(it=dict(name="nobody"))))
+        self.refuse("plan", "has no nobody")
+
+    def test_pip_refuses_a_library_with_another_hash(self):
+        copy = shutil.copytree(ROOT / "Deploy/terraform", self.folder / "terraform")
+        requirements = copy / "requirements.txt"
+        requirements.write_text(re.sub(r"sha256:\w+", "sha256:" + "0" * 64, requirements.read_text()))
+
+        output = run("env", f"HOME={self.folder}", f"XDG_CONFIG_HOME={PIP_SETTINGS}", copy / "install.sh", status=1)
+
+        self.assertIn("DO NOT MATCH THE HASHES", output)
+
+
+class Secrets(Project):
+    VM = dict(SMALL, running=False, user_data="#!/bin/sh\r\necho hunter1\r\n", network_config="version: 2 # hunter2")
+
+    def stored(self):
+        return (self.folder / "terraform.tfstate").read_text()
+
+    def test_a_state_of_release_0_1_0_has_an_empty_plan_and_loses_its_secrets(self):
+        commit = (ROOT / "Tests/Releases/0.1.0/commit").read_text().strip()
+        installed = TOOLS / ".local/share/ovm/terraform/provider"
+        listed = run("git", "-C", ROOT, "ls-tree", "--name-only", commit, "Deploy/terraform/provider/")
+        files = {installed / Path(name).name: name for name in listed.split()}
+        present = {file: file.read_text() for file in files}
+        vm = self.VM | dict(name="elder", interfaces=[dict(network="shop"), dict(network="inner", addresses=["10.9.0.210"])])
+        try:
+            for file, name in files.items():
+                file.write_text(run("git", "-C", ROOT, "show", f"{commit}:{name}"))
+            self.apply((1, 0, 0), vm=vm)
+        finally:
+            for file, text in present.items():
+                file.write_text(text)
+        self.assertIn("hunter1", self.stored())
+
+        self.tofu("plan -detailed-exitcode")
+        self.apply((0, 0, 0))
+        self.assertNotIn("hunter", self.stored())
+
+        self.apply((0, 1, 0), vm=vm | dict(user_data="#!/bin/sh\necho hunter3\n"))
+        self.assertEqual(read("vm show elder")["cloudInit"]["userDataBytes"], 23)
+        self.assertNotIn("hunter", self.stored())
+
+    def test_a_program_without_write_only_attributes_keeps_them_in_its_state(self):
+        self.program = TOOLS / "older/bin/tofu"
+        vm = self.VM | dict(name="former")
+
+        self.apply((1, 0, 0), vm=vm)
+        self.apply((0, 1, 0), vm=vm | dict(user_data="#cloud-config\n"))
+
+        self.assertEqual((self.state("vm")["user_data"], read("vm show former")["cloudInit"]["userDataBytes"]), ("#cloud-config\n", 14))
+
+
+class RandomEdits(Project):
+    def test_each_plan_that_passes_is_applied_and_the_next_one_is_empty(self):
+        for seed in os.environ.get("SEEDS", "1 2").split():
+            editor = Editor(int(seed))
+            self.carry_out(editor, expects_refusal=False)
+            passed = 0
+            count = int(os.environ.get("EDITS", 30))
+            for step in range(count):
+                edits, former = editor.edit()
+                print(f"seed {seed}, step {step}: {' '.join(edits)}", file=sys.stderr)
+                if self.carry_out(editor):
+                    passed += 1
+                else:
+                    editor.resources = former
+            # A provider that refuses everything must not pass.
+            self.assertGreaterEqual(passed, count / 3)
+            editor.resources = dict.fromkeys(editor.resources, {})
+            self.carry_out(editor, expects_refusal=False)
+
+    def carry_out(self, editor, expects_refusal=True):
+        """Returns False if the plan is refused."""
+        self.write_blocks(resource={f"ovm_{kind}": resources for kind, resources in editor.resources.items() if resources})
+        before = self.fixed_interfaces(editor)
+        plan = subprocess.run([TOFU, f"-chdir={self.folder}", "plan", "-out=plan"], capture_output=True, text=True, timeout=600)
+        if plan.returncode:
+            self.assertTrue(expects_refusal, plan.stderr)
+            # Each refusal is one of the provider, and none is a crash or a breach of the protocol.
+            errors = re.findall(r"Error: (.*)", plan.stderr)
+            self.assertTrue(errors and all(error.startswith("ovm_") for error in errors), plan.stderr)
+            print("  refused:", " ".join(plan.stderr.split("Error: ")[1].strip().split("\n\n")[-1].split()), file=sys.stderr)
+            return False
+        self.tofu("apply plan")
+        self.tofu("plan -detailed-exitcode")
+        self.compare(editor)
+        after = self.fixed_interfaces(editor)
+        self.assertEqual({key: after[key] for key in before if key in after}, {key: before[key] for key in before if key in after})
+        return True
+
+    def machines(self, editor):
+        return [read(f"vm show {name}") for name in names("vm") if name.startswith(editor.prefix)]
+
+    def fixed_interfaces(self, editor):
+        """The MAC address of each interface, by its machine, its network and its addresses."""
+        return {
+            (machine["uuid"], each["bridge"], *each.get("addresses", [])): each["mac"]
+            for machine in self.machines(editor) for each in machine["interfaces"]}
+
+    def compare(self, editor):
+        """Looks at the pool with the command line, because the provider could be wrong about it."""
+        for kind, resources in editor.resources.items():
+            present = {name for name in names(kind) if name.startswith(editor.prefix) and "-disk" not in name}
+            self.assertEqual(present, {each["name"] for each in resources.values()})
+        machines = {machine["name"]: machine for machine in self.machines(editor)}
+        for wanted in editor.resources["vm"].values():
+            machine = machines[wanted["name"]]
+            networks = sorted(editor.name_of(each["network"]) for each in wanted["interfaces"])
+            self.assertEqual(sorted(each["bridge"] for each in machine["interfaces"]), networks)
+            addresses = {address for each in wanted["interfaces"] for address in each.get("addresses", [])}
+            self.assertLessEqual(addresses, {*machine.get("addresses", [])})
+            self.assertEqual(machine["status"], "Running" if wanted.get("running", True) else "PoweredOff")
+            self.assertEqual(machine["requirements"]["memoryMiB"], wanted["memory_mib"])
+            self.assertEqual(len(machine["disks"]), len(wanted["disks_mib"]) + len(wanted["attached_disks"]))
 
 
 class Data(Project):
@@ -247,7 +498,7 @@ class Data(Project):
         ovm("backup run past")
         ovm("backup restore --in-place", read("backup ls past")["backups"][0]["id"])
         restored = Path(read("vm show past")["disks"][1]["path"])
-        self.refuse("apply -auto-approve", "ovm vm disk detach past xvdf")
+        self.refuse("plan", "ovm vm disk detach past xvdf")
         self.tofu("destroy -auto-approve")
 
         self.assertTrue(restored.read_bytes() == data)
@@ -282,13 +533,14 @@ class Faults(Project):
         dropped = threading.Event()
 
         def relay():
-            with listener.accept()[0] as client, socket.create_connection((host, port)) as server:
-                while True:
-                    source = select.select([client, server], [], [])[0][0]
-                    data = source.recv(65536)
-                    if source is server and "once" in names("vm"):
-                        return dropped.set()
-                    (client if source is server else server).sendall(data)
+            # The plans come first, each with its own connection.
+            while True:
+                with listener.accept()[0] as client, socket.create_connection((host, port)) as server, suppress(ConnectionError):
+                    while data := (source := select.select([client, server], [], [])[0][0]).recv(65536):
+                        if source is server and "once" in names("vm"):
+                            listener.close()
+                            return dropped.set()
+                        (client if source is server else server).sendall(data)
 
         threading.Thread(target=relay, daemon=True).start()
         self.use_servers(lambda servers: [servers[0] | dict(query=f"127.0.0.1:{listener.getsockname()[1]}"), *servers[1:]])
