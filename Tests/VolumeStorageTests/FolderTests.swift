@@ -184,6 +184,18 @@ struct FolderTests {
         #expect(texts == ["running_pool/12_web/vm.cfg": "name = 'web'"])
     }
 
+    @Test("a vm.cfg in UTF-16 has the same text as one in UTF-8")
+    func readsWideText() async throws {
+        let scene = try await Scene()
+        for folder in ["running_pool", "running_pool/web"] { try #require(mkdir(scene.path(folder), 0o755) == 0) }
+        let bytes = "\u{FEFF}name = 'B\u{FC}ro'\r\n".utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+        try Data(bytes).write(to: URL(filePath: scene.path("running_pool/web/vm.cfg")))
+
+        let texts = try await scene.storage.texts(of: ["running_pool/web/vm.cfg"], in: scene.place)
+
+        #expect(texts == ["running_pool/web/vm.cfg": "name = 'B\u{FC}ro'\n"])
+    }
+
     @Test("the text of an ISO file is its title, and Oracle's list of names may be larger than a vm.cfg")
     func readsNames() async throws {
         let scene = try await Scene()

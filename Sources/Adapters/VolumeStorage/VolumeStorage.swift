@@ -1,6 +1,7 @@
 package import AgentPorts
 package import PoolModel
 import Synchronization
+import SystemBasics
 
 /// The storage of this server that has the disks of virtual machines.
 package final class VolumeStorage: VolumePort {
@@ -278,7 +279,8 @@ package final class VolumeStorage: VolumePort {
                     do throws(StorageStop) { found = try engine.text(of: file, limit: Self.textBytes) } catch { continue }
                     guard let bytes = found else { continue }
                     left -= bytes.count
-                    texts[file] = String(decoding: bytes, as: UTF8.self)
+                    // The adoption reports the replacement characters of a text that is no Unicode.
+                    do { texts[file] = try SavedText.decode(bytes) } catch { texts[file] = String(decoding: bytes, as: UTF8.self) }
                 }
                 return texts
             }

@@ -140,6 +140,7 @@ package struct AdoptionPlan: Sendable {
         let new = Set(steps[..<described].filter { $0.wish != nil }.map { [$0.document.kind, $0.document.name] })
         steps.removeAll { $0.wish == nil && new.contains([$0.document.kind, $0.document.name]) }
         explain(found.problems)
+        noteLostLetters(in: content.oracle.first?.texts ?? [:])
         for file in survey.unusable where OracleRepository.contains(file.path) {
             leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
         }
@@ -217,6 +218,15 @@ package struct AdoptionPlan: Sendable {
     private mutating func leaveOut(_ kind: AdoptedKindWord, _ source: String, _ name: String?, _ causes: [String]) {
         let status = AdoptionStatusWord.leftOut.rawValue
         steps.append(Step(document: .init(kind: kind.rawValue, source: source, name: name, status: status, notes: causes), wish: nil))
+    }
+
+    private mutating func noteLostLetters(in texts: [String: String]) {
+        for place in steps.indices where steps[place].wish != nil {
+            let path: String = "\(steps[place].document.source)/vm.cfg"
+            guard texts[path]?.contains("\u{FFFD}") == true else { continue }
+            steps[place].document.notes.append(
+                "\(path) has letters that are not in UTF-8, and the pool cannot read them. To keep them, save the file as UTF-8 first.")
+        }
     }
 
     /// Adds each problem to the object that it is about. A problem without an object is the reason why a file is left out.

@@ -89,6 +89,16 @@ struct AdoptionRouteTests {
         #expect(report.objects.count { $0.status == "adopted" } == 4)
     }
 
+    @Test("the report names a vm.cfg whose letters are lost")
+    func notesLostLetters() async throws {
+        let storage = try await Self.scene()
+        storage.volumes.add("running_pool/14_old/vm.cfg", text: "name = 'old'; memory = 64; description = 'B\u{FFFD}ro'")
+
+        let report = try await Self.adopt(storage, #"{"dryRun": true}"#)
+
+        #expect(report.objects.filter { $0.notes.contains { $0.contains("not in UTF-8") } }.map(\.source) == ["running_pool/14_old"])
+    }
+
     @Test("a machine with half a disk is left out")
     func refusesCutDisk() async throws {
         let storage = try await Self.scene()
