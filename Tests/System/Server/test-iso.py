@@ -329,18 +329,21 @@ class Test:
             run(*restic, "check", "--read-data", text=key)
 
     def self_test(self):
-        def has_ended():
+        def last(*options):
             # Without --no-wait, the command would ask twice a second. That is too much for emulated servers.
-            status = "ovm pool self-test --last --no-wait --output=json || true"
-            return json.loads(self.shell(server, status))["status"] != "running"
+            return self.shell(server, f"ovm pool self-test --last --no-wait {' '.join(options)} || true")
+
+        def ended():
+            result = json.loads(last("--output=json") or '{"status": "running"}')
+            return result["status"] != "running" and result
 
         server = (self.mirrored or [self.first])[0]
         with step(server.name, "the self-test passes, and has tried each kind of check"):
             self.shell(server, "ovm pool self-test --no-wait")
-            until("the end of the self-test", has_ended, pause=60)
-            print(self.client("pool", "self-test", "--last"), flush=True)
-            checks = json.loads(self.client("pool", "self-test", "--last", "--output=json"))["checks"]
-            expect(CHECKS - {check["kind"] for check in checks if check["status"] in ("passed", "warning")}, set())
+            result = until("the end of the self-test", ended, pause=60)
+            print(last(), flush=True)
+            expect(result["status"], "passed")
+            expect(CHECKS - {check["kind"] for check in result["checks"] if check["status"] in ("passed", "warning")}, set())
 
 
 def main(iso, program, image, last=PARTS[-1]):
