@@ -51,13 +51,18 @@ def paired(wanted: list[Element], present: list[Interface]) -> list[Interface | 
 
     everywhere = product(range(len(present)), range(len(wanted)))
     in_network = [(old, new) for old, new in everywhere if former[old]["network"] == wanted[new]["network"]]
+    in_place = [(place, place) for place in range(min(len(present), len(wanted)))]
+    # The plan compares the elements by their places. They only shift if the edit has done nothing but add some, or remove some.
+    is_shifted = len(places("equal")) == len(in_place)
     candidates = [
         *((old, new) for old, new in in_network if bare(present[old].get("addresses")) & bare(wanted[new]["addresses"])),
+        *((old, new) for old, new in in_place if former[old] == wanted[new] and not is_shifted),
         *places("equal"),
         *((old, new) for old, new in in_network if former[old] == wanted[new]),
         *in_network,
         # An element whose network was edited keeps its MAC address, by which the guest knows the interface.
-        *places("replace"),
+        *(places("replace") if len(present) != len(wanted) else []),
+        *in_place,
     ]
     found: dict[int, int] = {}
     for old, new in candidates:

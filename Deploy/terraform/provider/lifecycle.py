@@ -91,9 +91,9 @@ class PoolObject(iface.Resource):
     def check_removal(self, document: Values, state: Values) -> None:
         """Refuses a deletion for another cause."""
 
-    def rehearse_creation(self, wanted: Values, is_exact: bool) -> None:
-        """`is_exact` is false if the pool will change before, or if Terraform does not know all values yet."""
-        with self.dry(is_exact and not self.needs_pending(wanted)):
+    def rehearse_creation(self, wanted: Values, is_exact: bool, former: Values | None) -> None:
+        """`is_exact` is false if Terraform does not know all values yet. `former` is the document of an object that is deleted before."""
+        with self.dry(is_exact and not former and not self.needs_pending(wanted)):
             self.api.write("POST", self.COLLECTION, self.creation(wanted))
 
     def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
@@ -138,11 +138,11 @@ class PoolObject(iface.Resource):
             self._announce(thing, caller, planned, config)
             self.run.note_pending(thing, wanted)
             # Terraform does not say that it replaces a tainted object.
-            former = former or (thing.name if self.run.manages(thing) else None)
-            is_freed = former is not None and self._is_deleted_first(former, planned)
+            state = self.run.state(self.thing(former or thing.name))
+            freed = self._deleted_first(state, planned) if state else None
             unknown = {name for name, value in config.items() if not is_known(value)}
             if not unknown & self.ESSENTIAL.union(field.name for field in self.FIELDS if field.required):
-                self.rehearse_creation(wanted, not is_freed and not unknown - self.AUXILIARY)
+                self.rehearse_creation(wanted, not unknown - self.AUXILIARY, freed)
         return planned
 
     def plan_change(self, ctx: Any, caller: str, current: Values, planned: Values, config: Values) -> Values:
@@ -151,6 +151,7 @@ class PoolObject(iface.Resource):
             self.run.note_needs(self.thing(current["name"]), set())
             return planned
         with self._call(ctx, current):
+            self.run.note_managed(self.thing(current["name"]), current)
             self._announce(self.thing(current["name"]), caller, planned, config)
             if planned != current and not self.replacing(current, planned):
                 self.review(current, planned)
@@ -172,13 +173,9 @@ class PoolObject(iface.Resource):
                 self.run.claim(thing, caller)
                 self.run.note_deleted(thing)
             self.run.note_needs(thing, set())
-            if not document:
-                return
-            self.check_removal(document, current)
-            if users := self.run.remaining(self._users(document), must_be_deleted=False):
-                raise Failure(
-                    f"These machines use it, and this run has no plan for them: {listed(users)}. Take it from them first. "
-                    "If this configuration has the machines, raise `-parallelism`, or change them in a run of their own.")
+            if document:
+                self.check_removal(document, current)
+                self._warn_of_users(document)
 
     def create(self, ctx, planned):
         state = None
@@ -271,20 +268,27 @@ class PoolObject(iface.Resource):
         for each in sorted({thing, self.thing(known.get("name", thing.name)), *self.claims(known)}):
             self.run.claim(each, caller)
 
-    def _is_deleted_first(self, former: str, planned: Values) -> bool:
-        """Whether the object that a new one replaces will be gone before the creation."""
-        document = self.api.find(path(self.COLLECTION, former)) if self.is_deleted(planned) else None
+    def _deleted_first(self, state: Values, planned: Values) -> Values | None:
+        """The document of the object that a new one replaces, if it will be gone before the creation."""
+        document = self.fetch(state) if self.is_deleted(state) else None
         if not document:
-            return False
+            return None
+        self.check_removal(document, state)
         users = self._users(document)
-        if former != planned["name"]:
-            self.run.note_deleted(self.thing(former))
-            return not users
-        if remaining := self.run.remaining(users, must_be_deleted=True):
+        if document["name"] != planned["name"]:
+            self.run.note_deleted(self.thing(document["name"]))
+            self._warn_of_users(document)
+            return None if users else document
+        if remaining := self.run.remaining(users):
             raise Failure(
                 f"It cannot be replaced under its name while these machines use it: {listed(remaining)}. "
                 "Give the new one another name, or take it from the machines in a run of its own.")
-        return True
+        return document
+
+    def _warn_of_users(self, document: Values) -> None:
+        """This cannot be a refusal: with `count` or `for_each`, Terraform plans the machines only after this call has returned."""
+        if users := self.run.unplanned(self._users(document)):
+            self._warn(f"The {self.thing(document['name'])} stays in the pool, unless this run takes it from: {listed(users)}.")
 
     def _users(self, document: Values) -> list[Thing]:
         return [Thing("vm", name) for name in sorted(set(self.users(document)))]

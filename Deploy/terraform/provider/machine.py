@@ -1,6 +1,7 @@
 """The virtual machine. No change replaces it, because a new machine would have new disks."""
 
 import re
+import uuid
 
 from tf.types import Unknown
 
@@ -50,6 +51,8 @@ OPTIONS = [
 ]
 # The refusals that end when the machine is off.
 WHILE_RUNNING = ("machine-state-forbids", "force-needed", "no-server-fits")
+# The refusals of a creation that can end when another machine is deleted.
+WHILE_FULL = ("quota-exceeded", "storage-full", "too-many-machines", "too-many-volumes", "too-many-tags", "no-server-fits")
 
 
 def is_running(machine):
@@ -194,7 +197,7 @@ class Machine(PoolObject):
     def _is_pending(self, kind: str, name: str | None) -> bool:
         return name is not None and self.run.pending(Thing(kind, name)) is not None
 
-    def rehearse_creation(self, wanted: Values, is_exact: bool) -> None:
+    def rehearse_creation(self, wanted: Values, is_exact: bool, former: Values | None) -> None:
         pending = self._pending_ranges(wanted)
         for element in wanted.get("interfaces", []):
             if element["network"] in pending:
@@ -205,11 +208,35 @@ class Machine(PoolObject):
             del present["group"]
         if "interfaces" in wanted or present != wanted or self.run.has_pending("network"):
             present["interfaces"] = [each for each in wanted.get("interfaces", []) if each["network"] not in pending]
-        with self.dry(is_exact):
-            self.api.write("POST", "vms", self.creation(present))
+        present, excused = self._beside(former, present) if former else (present, ())
+        with self.dry(is_exact, excused):
+            try:
+                self.api.write("POST", "vms", self.creation(present))
+            except Failure as failure:
+                raise Failure(str(failure).replace(present["name"], wanted["name"])) from None
+            if former and not is_exact:
+                # Such a dry run excuses a missing object, but the former machine would be gone before the creation fails.
+                if "template" in wanted:
+                    self.api.get(path("templates", wanted["template"]))
+                for each in present.get("interfaces", []):
+                    self.api.get(path("networks", each["network"]))
             for name in wanted.get("attached_disks", {}).values():
                 if not self._is_pending("disk", name):
                     self.api.get(path("volumes", name))
+
+    @staticmethod
+    def _beside(former: Values, wanted: Values) -> tuple[Values, tuple[str, ...]]:
+        """Returns a machine that can exist beside the one that it replaces, and the refusals that do not count for it."""
+        twin = wanted | ({"name": f"plan-{uuid.uuid4().hex[:12]}"} if wanted["name"] == former["name"] else {})
+        held = {(each["bridge"], address) for each in former["interfaces"] for address in bare(each.get("addresses"))}
+        if "interfaces" in wanted:
+            twin["interfaces"] = [
+                each | {"addresses": None, "gateways": None}
+                if any((each["network"], address) in held for address in bare(each["addresses"])) else each
+                for each in wanted["interfaces"]]
+        # The former machine can have the last address of a range.
+        has_addresses = any(each["addresses"] for each in twin.get("interfaces", []))
+        return twin, WHILE_FULL if has_addresses else (*WHILE_FULL, "network-conflict")
 
     def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
         stops = is_running(document) and (planned["running"] is False or bool(needing_stop(document, new)))

@@ -200,7 +200,7 @@ class MachineSet(PoolObject):
             super().rehearse_change(document, new, planned)
         except Failure:
             leaving = sorted(named("vm", document["machines"]) - named("vm", self.names(new.get("machines", document["machines"]))))
-            if not leaving or self.run.remaining(leaving, must_be_deleted=True):
+            if not leaving or self.run.remaining(leaving):
                 raise
             rest = {name: value for name, value in new.items() if name != "machines"}
             super().rehearse_change(document, rest, planned)

@@ -37,7 +37,7 @@ class Run:
     def __init__(self) -> None:
         self.is_destroying = is_destroying()
         self._lock = threading.Condition()
-        self._managed: set[Thing] = set()
+        self._managed: dict[Thing, dict[str, Any]] = {}
         self._claims: dict[Thing, str] = {}
         self._pending: dict[Thing, dict[str, Any]] = {}
         self._needs: dict[Thing, set[Thing]] = {}
@@ -61,13 +61,13 @@ class Run:
             self._calls += step
             self._active_at = time.monotonic()
 
-    def note_managed(self, thing: Thing) -> None:
+    def note_managed(self, thing: Thing, state: dict[str, Any]) -> None:
         with self._lock:
-            self._managed.add(thing)
+            self._managed[thing] = state
 
-    def manages(self, thing: Thing) -> bool:
+    def state(self, thing: Thing) -> dict[str, Any] | None:
         with self._lock:
-            return thing in self._managed
+            return self._managed.get(thing)
 
     def claim(self, thing: Thing, resource: str) -> None:
         """Terraform would change two resources with one name or address at the same time, even if one of them gives it up."""
@@ -107,14 +107,18 @@ class Run:
     def _still_needed(thing: Thing, user: Thing) -> Failure:
         return Failure(f"This run deletes {thing}, but {user} still needs it. Keep it, or change {user} too.")
 
-    def remaining(self, users: list[Thing], must_be_deleted: bool) -> list[Thing]:
-        """Waits for the plans of these users. Returns those that have none, or that this run does not delete although it must."""
+    def unplanned(self, users: list[Thing]) -> list[Thing]:
+        with self._lock:
+            return [user for user in users if user not in self._needs]
+
+    def remaining(self, users: list[Thing]) -> list[Thing]:
+        """Waits for the plans of these users. Returns those that this run does not delete."""
         with self.call(-1), self._lock:
-            while not all(user in self._needs for user in users):
+            while self.unplanned(users):
                 if self._calls == 0 and time.monotonic() > self._active_at + QUIET_SECONDS:
                     break
                 self._lock.wait(1)
-            return [user for user in users if user not in (self._deleted if must_be_deleted else self._needs)]
+            return [user for user in users if user not in self._deleted]
 
     def defer(self, thing: Thing, delete: Callable[[], bool]) -> None:
         """`delete` returns False while the object is in use."""

@@ -10,6 +10,7 @@ from tf import iface, provider
 from tf.gen import tfplugin_pb2 as protocol
 from tf.utils import Diagnostics, _to_attribute_path, read_dynamic_value, to_dynamic_value
 
+from fields import is_known
 from write_only import Secret
 
 # The numbers of `client_capabilities` in the request of ConfigureProvider, and of `write_only_attributes_allowed` in that field.
@@ -41,7 +42,7 @@ class Servicer(provider.ProviderServicer):
         state = {field.name: stored.get(field.name) for field in resource.FIELDS}
         for secret in self._secrets(resource):
             state = secret.upgraded(state)
-        self.app.run.note_managed(resource.thing(state["name"]))
+        self.app.run.note_managed(resource.thing(state["name"]), state)
         return protocol.UpgradeResourceState.Response(upgraded_state=self._encoded(resource, state))
 
     def PlanResourceChange(self, request: Any, context: Any) -> Any:
@@ -71,8 +72,10 @@ class Servicer(provider.ProviderServicer):
         ctx = iface.UpdateContext(Diagnostics(), request.type_name)
         current, planned, config = map(read_dynamic_value, (request.prior_state, request.planned_state, request.config))
         for secret in self._secrets(resource) if planned else []:
-            current = current and secret.restored(current, config)
-            planned = secret.applied(planned, config)
+            # With `ignore_changes`, the configuration of this call has a text that the plan has not seen.
+            source = planned if current and is_known(planned[secret.digest.name]) else config
+            current = current and secret.restored(current, source)
+            planned = secret.applied(planned, source)
         if planned is None:
             state = resource.delete(ctx, current)
         elif current is None:

@@ -250,7 +250,7 @@ class Networks(Project):
     NET = "${ovm_network.it.name}"
 
     def interfaces(self, name):
-        return [(each["mac"], each["bridge"], each["addresses"]) for each in read(f"vm show {name}")["interfaces"]]
+        return [(each["mac"], each["bridge"], each.get("addresses")) for each in read(f"vm show {name}")["interfaces"]]
 
     def test_an_interface_keeps_its_mac_address_in_any_place(self):
         one, two, three = (dict(network="inner", addresses=[f"10.9.0.{number}"]) for number in (201, 202, 203))
@@ -282,13 +282,46 @@ class Networks(Project):
         self.assertEqual(self.interfaces("mover"), [(before["interfaces"][0]["mac"], "second", ["10.6.0.200/24"])])
 
         moved = vm | dict(interfaces=[dict(network="inner")])
-        ovm("vm create stranger --memory 64M --network second")
-        self.refuse("plan", "no plan for them: stranger", vm=moved)
-        ovm("vm delete stranger")
-        self.apply((0, 1, 1))
+        self.apply((0, 1, 1), vm=moved)
 
         self.assertEqual({"first", "second"} & {*names("network")}, set())
         self.assertEqual(read("vm show mover")["bootedAt"], before["bootedAt"])
+
+    def test_an_element_that_the_plan_shows_unchanged_keeps_its_interface(self):
+        shop, inner = dict(network="shop"), dict(network="inner")
+        vm = dict(SMALL, name="twins")
+        self.apply((1, 0, 0), vm=vm | dict(interfaces=[shop, shop]))
+        before = self.interfaces("twins")
+
+        for elements in ([inner, shop], [shop, shop], [inner, shop, inner]):
+            self.apply((0, 1, 0), vm=vm | dict(interfaces=elements))
+            after = self.interfaces("twins")
+            self.assertEqual((after[0][:2], after[1]), ((before[0][0], elements[0]["network"]), before[1]))
+            self.assertEqual(self.state("vm")["mac_addresses"], [each[0] for each in after])
+
+    def test_machines_leave_a_network_whose_key_is_dropped(self):
+        def blocks(*keys):
+            interfaces = [dict(network=f'${{ovm_network.it["{keys[0]}"].name}}')]
+            network = dict(for_each=dict.fromkeys(keys, ""), name="${each.key}", kind="private")
+            return dict(network=network, vm=dict(SMALL, name="wanderer", interfaces=interfaces))
+
+        self.apply((3, 0, 0), **blocks("east", "west"))
+        mac = self.interfaces("wanderer")[0][0]
+
+        self.apply((0, 1, 1), **blocks("west"))
+
+        self.assertEqual(([each[:2] for each in self.interfaces("wanderer")], "east" in names("network")), ([(mac, "west")], False))
+
+    def test_plan_and_run_name_a_network_that_stays_for_the_machine_of_another(self):
+        self.apply((1, 0, 0), network=dict(name="lent", kind="private"))
+        ovm("vm create stranger --memory 64M --network lent")
+        self.write()
+
+        plan, applied = (" ".join(self.tofu(line).split()) for line in ("plan -out=plan", "apply plan"))
+
+        self.assertIn("network lent stays in the pool, unless this run takes it from: stranger", plan)
+        self.assertIn("ovm network show lent", applied)
+        self.assertEqual([each["vm"] for each in read("network show lent")["interfaces"]], ["stranger"])
 
     def test_the_plan_has_the_refusals_of_the_pool(self):
         vm = dict(SMALL, name="never")
@@ -385,6 +418,16 @@ class Secrets(Project):
         self.apply((0, 1, 0), vm=vm | dict(user_data="#!/bin/sh\necho hunter3\n"))
         self.assertEqual(read("vm show elder")["cloudInit"]["userDataBytes"], 23)
         self.assertNotIn("hunter", self.stored())
+
+    def test_ignored_texts_stay_when_something_else_changes(self):
+        vm = self.VM | dict(name="settled", lifecycle=dict(ignore_changes=["user_data", "network_config"]))
+        self.apply((1, 0, 0), vm=vm)
+        before = read("vm show settled")["cloudInit"]
+
+        self.apply((0, 1, 0), vm=vm | dict(user_data="#cloud-config\n", network_config="version: 2", description="other"))
+
+        after = read("vm show settled")
+        self.assertEqual((after["cloudInit"], after["description"]), (before, "other"))
 
     def test_a_program_without_write_only_attributes_keeps_them_in_its_state(self):
         self.program = TOOLS / "older/bin/tofu"
@@ -485,6 +528,47 @@ class Data(Project):
 
         self.assertEqual([file.read_bytes() == data for file in files], [True, True])
         self.assertEqual([name for name in names("disk") if name.startswith("keeper")], ["keeper-disk1", "keeper-disk2"])
+
+    def test_a_lower_count_deletes_disks_with_their_machines(self):
+        def blocks(count):
+            vm = dict(SMALL, name="shard${count.index}", running=False, attached_disks=dict(xvdf="${ovm_disk.it[count.index].name}"))
+            return dict(vm=vm | dict(count=count), disk=dict(count=count, name="shard${count.index}", size_mib=8, delete_data=True))
+
+        self.apply((4, 0, 0), **blocks(2))
+
+        self.apply((0, 0, 2), **blocks(1))
+
+        self.assertEqual([name for noun in ("vm", "disk") for name in names(noun) if name.startswith("shard")], ["shard0"] * 2)
+
+    def test_the_plan_refuses_a_replacement_that_would_fail(self):
+        ovm("vm create model --memory 64M --disk 8M --network shop")
+        ovm("template create model --name mould")
+        ovm("template approve mould")
+        fixed = dict(network="inner", addresses=["10.9.0.220"])
+        vm = dict(name="phoenix", memory_mib=64, running=False, interfaces=[fixed])
+        replace = "apply -auto-approve -replace=ovm_vm.it"
+        self.apply((1, 0, 0), vm=vm | dict(template="mould"))
+        uuid = read("vm show phoenix")["uuid"]
+
+        ovm("template delete mould")
+        self.refuse(replace, 'no template "mould"')
+        self.write(vm=vm)
+        ovm("vm lock phoenix")
+        self.refuse("plan -replace=ovm_vm.it", "ovm vm unlock phoenix")
+        ovm("vm unlock phoenix")
+        self.tofu("taint ovm_vm.it")
+        ovm("snapshot create phoenix one")
+        self.refuse("plan", "has snapshots", vm=vm | dict(delete_disks=True))
+        ovm("snapshot delete phoenix one")
+        self.refuse(replace, "nowhere", vm=vm | dict(interfaces=[dict(network="nowhere")]))
+        self.refuse(replace, "nobody", vm=vm | dict(group="nobody"))
+        taken = dict(network="shop", addresses=read("vm show model")["addresses"])
+        self.refuse(replace, "model", vm=vm | dict(interfaces=[taken]))
+        self.assertEqual(read("vm show phoenix")["uuid"], uuid)
+
+        # The new machine gets the name and the address of the former one.
+        self.apply((1, 0, 1), vm=vm)
+        self.assertEqual(self.state("vm")["address"], "10.9.0.220")
 
     def test_a_rollback_and_a_restore_of_an_attached_disk_are_not_undone(self):
         vm = dict(SMALL, name="past", running=False, disks_mib=[8], attached_disks=dict(xvdf="${ovm_disk.it.name}"), delete_disks=True)
