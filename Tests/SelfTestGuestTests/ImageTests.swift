@@ -43,6 +43,20 @@ struct ImageTests {
         }
     }
 
+    @Test("a program gets its libraries also if its build ID stands right before the name of its loader, as in Debian 13")
+    func findsLoader() async throws {
+        try await withFolder { root in
+            try makeServer(in: root, dependencies: "", builtIn: "k/xen-blkfront.ko\nk/xen-netfront.ko\n")
+            var program = Array(try Data(contentsOf: URL(filePath: "/bin/dash")))
+            program[try #require(program.firstRange(of: Array("/lib64/ld-linux".utf8))).lowerBound - 1] = 0x75
+            try Data(program).write(to: URL(filePath: "\(root)/program"))
+
+            try unpack(try GuestImage(root: root, busyBox: "\(root)/program"), in: root)
+
+            #expect(try shell("unshare --map-root-user chroot guest /bin/busybox -c 'echo runs'", in: root) == "runs\n")
+        }
+    }
+
     @Test("another kernel stands in for a removed one, and a built-in driver needs no module")
     func standsIn() async throws {
         try await withFolder { root in

@@ -84,7 +84,7 @@ package struct GuestImage: Sendable {
 
     /// The package busybox needs the C library, and busybox-static does not. A program names its loader in its first page.
     private static func libraries(of path: String, _ program: [UInt8]) throws(GuestImageError) -> [String] {
-        guard program.prefix(4_096).split(separator: 0).contains(where: { $0.elementsEqual(loader.utf8) }) else { return [] }
+        guard program.prefix(4_096).firstRange(of: Array(loader.utf8)) != nil else { return [] }
         let listing: String = String(decoding: try ServerFiles.output(of: loader, ["--list", path]), as: UTF8.self)
         return listing.split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("/") }.map { String($0) }
     }
