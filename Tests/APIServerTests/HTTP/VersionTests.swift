@@ -40,9 +40,9 @@ struct VersionTests {
         _ = try await scene.createMachine()
         _ = try await scene.send("POST", "/v1/rules", #"{"name": "r", "kind": "affinity", "tags": ["a"]}"#)
         let target = path.replacing("TASK", with: String(begun.task.id))
+        let body = method == "PATCH" ? "{}" : method == "PUT" && path.contains("/tags/") ? "\"v\"" : ""
 
-        let answer = try await scene.send(
-            method, target, ["PUT": "\"v\"", "PATCH": "{}"][method] ?? "", headers: ["if-match": "\"1-0000000000000000\""])
+        let answer = try await scene.send(method, target, body, headers: ["if-match": "\"1-0000000000000000\""])
 
         #expect(answer.status == 412, "\(answer.text)")
     }
