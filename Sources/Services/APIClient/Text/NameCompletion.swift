@@ -139,7 +139,9 @@ struct CommandWords: Hashable, Sendable {
     private let before: [String]
 
     /// Options that are followed by a value. A test compares this list with the options of all commands that accept a tag's key.
-    private static let optionsWithValue: Set<String> = ["--pool", "--output", "-o", "--color", "--reason", "--prefix", "--tag"]
+    private static let optionsWithValue: Set<String> = [
+        "--pool", "--output", "-o", "--color", "--reason", "--prefix", "--tag", "--status", "--server", "--address",
+    ]
 
     init(_ words: [String], cursor: Int) { before = Array(words.prefix(max(cursor, 0))) }
 
