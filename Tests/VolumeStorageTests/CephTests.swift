@@ -138,6 +138,28 @@ struct CephTests {
         }
     }
 
+    @Test("a copy out of Ceph succeeds, although the time of a simulated device moves meanwhile")
+    func copiesWhileTimeMoves() async throws {
+        let world = try await World()
+        let scene = try await Scene()
+        defer { withExtendedLifetime((world, scene)) {} }
+        let path = try await world.activate(on: world.first, for: .start)
+        try send(1, to: path)
+        let device = try OpenFile.device(at: path, writable: false)
+        let copy = StorageOperation.copy(scene.volume("disks/slow.img"), from: world.web, size: Mebibytes(12))
+
+        let result = await world.first.perform(copy, as: attempt(5)) { _ in
+            do {
+                let before = try device.changeTime()
+                while try device.changeTime() == before {}
+            } catch {
+                Issue.record(error)
+            }
+        }
+
+        #expect(result.cause == nil)
+    }
+
     @Test("the start on a shared disk bars the fenced server, but no living one, and none that a later state has admitted")
     func barsOnlyLostSharer() async throws {
         let world = try await World()

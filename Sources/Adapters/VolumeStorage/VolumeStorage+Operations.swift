@@ -186,6 +186,8 @@ extension VolumeStorage {
     ) async throws(StorageStop) -> StorageFindings {
         let (source, pace) = (engine(for: original.repository), pace)
         let sibling = original.repository == repository ? original.file : nil
+        // A simulated device of Ceph is a file whose time is always the present second (QEMU, block/export/fuse.c).
+        let showsWritesByTime: Bool = original.repository.kind != .ceph
         return try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (stop) throws(StorageStop) in
                 if sibling != nil, try work.engine.cloneDraft(work.file, as: work.attempt, of: original) { return }
@@ -202,10 +204,10 @@ extension VolumeStorage {
                 if !repository.kind.isThick { try work.engine.requireSpace(for: original.status().allocatedBytes) }
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
                 // The pool may have expected a clone, or may not know the writer.
-                let resting = try RestingDisk(original)
+                let resting: RestingDisk? = showsWritesByTime ? try RestingDisk(original) : nil
                 let writes = DeviceWrites.watching(original, system: self.settings.system)
                 try DiskCopy(source: original, target: draft.file, pace: pace, watch: watch).run()
-                try resting.confirm()
+                try resting?.confirm()
                 try writes?.requireNone()
             }
             return nil
