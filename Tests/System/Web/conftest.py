@@ -36,6 +36,7 @@ class Pool:
         self.file = Path(folder) / "pool.json"
         self.servers = {server["name"]: server for server in json.loads(self.file.read_text())["servers"]}
         self.first = next(name for name, server in self.servers.items() if server["query"] in self.address)
+        self.ended = set()
         for name in self.servers if PAGES else []:
             self.restart(name)
 
@@ -57,19 +58,31 @@ class Pool:
             with link.makefile() as answers:
                 assert any("controlled" in line for line in answers), "the simulated host did not answer"
 
-    def start(self, name):
-        """Starts the agent of a server again after its end."""
-        with open(f"{self.folder}/{name}/agent.log", "a") as log:
-            agent = subprocess.Popen([self.ovm, "agent", "run", "--data", f"{self.folder}/{name}", *PAGES], stdout=log, stderr=log)
-        self.servers[name]["pid"] = agent.pid
-
-    def restart(self, name):
+    def end(self, name, number=signal.SIGKILL):
+        """Ends the agent of a server. A killed agent keeps the lock of its data directory until its last write has returned."""
         ended = os.pidfd_open(self.servers[name]["pid"])
-        self.signal(signal.SIGTERM, name)
+        self.signal(number, name)
         select.select([ended], [], [])
         os.close(ended)
+        self.ended.add(name)
+
+    def start(self, name):
+        """Starts the agent of a server again after its end, and waits for its port."""
+        log = Path(self.folder) / name / "agent.log"
+        with log.open("a") as output:
+            agent = subprocess.Popen([self.ovm, "agent", "run", "--data", f"{self.folder}/{name}", *PAGES], stdout=output, stderr=output)
+        self.servers[name]["pid"] = agent.pid
+        eventually(lambda: agent.poll() is not None or self.answers(name), 60)
+        assert agent.poll() is None, f"the agent of {name} has ended with status {agent.returncode}: {log.read_text()[-2000:]}"
+        self.ended.discard(name)
+
+    def restart(self, name):
+        self.end(name, signal.SIGTERM)
         self.start(name)
-        eventually(lambda: "active" in self.run("server", "show", name, isChecked=False) and self.answers(name), 30)
+        self.wait_for(name)
+
+    def wait_for(self, name):
+        eventually(lambda: "active" in self.run("server", "show", name, isChecked=False), 30)
 
     def answers(self, name):
         host, port = self.servers[name]["query"].removeprefix("https://").rsplit(":", 1)
@@ -193,7 +206,17 @@ def halted(pool):
 
     yield halt
     pool.signal(signal.SIGCONT, *names)
-    eventually(lambda: "active" in pool.run("server", "show", names[0], isChecked=False), 30)
+    for name in names:
+        pool.wait_for(name)
+
+
+@pytest.fixture
+def killed(pool):
+    """Kills the agent of a server. If the test fails before it has started the agent again, the later tests still get a whole pool."""
+    yield pool.end
+    for name in list(pool.ended):
+        pool.start(name)
+        pool.wait_for(name)
 
 
 def eventually(test, seconds=30):

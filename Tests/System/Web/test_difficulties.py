@@ -43,11 +43,11 @@ def test_an_election_closes_no_menu_and_no_dialog(tab, pool, halted):
     screen.check(isProvoked=True)
 
 
-def test_connection_lost(tab, pool):
+def test_connection_lost(tab, pool, killed):
     screen = tab()
     page = screen.open("vms")
     expect(page.get_by_role("link", name="web01")).to_be_visible()
-    pool.signal(signal.SIGKILL, pool.first)
+    killed(pool.first)
     expect(page.get_by_text("This server does not answer")).to_be_visible()
     expect(page.locator(".difficulty")).to_contain_text("cannot tell whether virtual machines still run")
     page.get_by_placeholder("Name, address or group").fill("web")
@@ -197,7 +197,7 @@ def test_the_end_of_a_session_keeps_the_page(browser, pool):
     context.close()
 
 
-def test_a_certificate_that_somebody_has_accepted(playwright, pool):
+def test_a_certificate_that_somebody_has_accepted(playwright, pool, killed):
     """Chromium does not tell workers of it. So this browser has no option that ignores certificates, and its connections end once."""
     browser = launch(playwright, "--no-sandbox")
     screen = Screen(browser.new_context(), pool.address)
@@ -216,7 +216,7 @@ def test_a_certificate_that_somebody_has_accepted(playwright, pool):
     page.get_by_role("button", name="Log in").click()
     live = page.locator(".connection.live")
     expect(live).to_be_visible()
-    pool.signal(signal.SIGKILL, pool.first)
+    killed(pool.first)
     expect(page.get_by_text("This server does not answer")).to_be_visible()
     pool.start(pool.first)
     expect(live).to_be_visible()
