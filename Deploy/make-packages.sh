@@ -4,7 +4,7 @@
 #   make-packages.sh PROGRAM RELEASE FOLDER     RELEASE is 12 or 13; the program must be built with the Xen headers of that release
 #
 # BUILD is the second part of the version. By default it is the number of commits, so that apt takes a later build as an upgrade.
-# FOR_TESTS=1 packs a debug program of this computer, and leaves the UEFI firmware out.
+# FOR_TESTS=1 packs any program of this computer, also a debug build, and leaves the UEFI firmware out.
 set -euo pipefail
 program=$(realpath "${1:?PROGRAM}") release=${2:?RELEASE} folder=$(realpath -m "${3:?FOLDER}")
 cd "$(dirname "$0")/.."

@@ -2,7 +2,6 @@
 """The command `make test`: builds for debugging, and runs the lint, all Swift tests and all browser tests.
 
     run.py [SUITE...]     a suite is a name that this script prints, such as lint, browser or RaftCoreTests
-    run.py --ci           for .ci/run: all suites, then a short check on Xen and the package under systemd
 
 It builds only what these suites need. It prints one line for each suite, each failure in full, and the numbers of passed and failed tests.
 The whole output of each suite is in .build/test.
@@ -16,7 +15,7 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 
 from commands import CANNOT_RUN, ROOT, Commands, clock
 
@@ -32,22 +31,15 @@ ELSEWHERE = "--skip ServerTargetTests --skip NFSServerTests --skip writeGuestSee
 # Only a command that hangs reaches this limit.
 LIMIT_SECONDS = 3600
 PROGRESS = re.compile(r"^(◇ |✔ |↳ (Testing Library|Target Platform)|\[\d+/\d+\] )")
+# The lines with the cause of a failure in Swift Testing and pytest. The end of the output repeats the first ones of each suite.
+FAULT = re.compile(r"(?m)^(?:✘ .* recorded an issue |_+ (?:ERROR at .* of )?test_|E   ).{0,300}")
+FAULT_LINES = 10
 LINT = """status=0
 swift format lint --strict --parallel -r Sources Tests Package.swift || status=1
 Tests/System/Lint/lint.py || status=1
 exit $status"""
 # These suites run the program.
 NEED_PROGRAM = ["browser", "releases", "witness", "reference", "EndToEndTests"]
-# The commands of --ci.
-DEBIAN = "$(. /etc/os-release && echo $VERSION_ID)"
-IMAGES = ["Tests/System/XenLab/build-image.sh", f"Tests/System/Server/images.sh container {DEBIAN}"]
-STATIC_PROGRAM = "mkdir -p .build/ci; OVM_STATIC=1 make --no-print-directory program; strip -o .build/ci/ovm .build/debug/ovm"
-ON_SERVERS = {
-    "xen": "Tests/System/XenLab/check.sh .build/ci/ovm",
-    # The firmware needs a source package and minutes of compiling, and the container starts no UEFI machine.
-    "systemd": f"""FOR_TESTS=1 Deploy/make-packages.sh .build/ci/ovm {DEBIAN} .build/ci/packages
-                   Tests/System/Server/test-systemd.py .build/ci/packages {DEBIAN}""",
-}
 
 
 class Report:
@@ -58,6 +50,7 @@ class Report:
         self.commands = Commands()
         self.lock = threading.Lock()
         self.failed = []
+        self.first_faults = []
         self.skipped = []
         self.passed_tests = 0
         self.failed_tests = 0
@@ -90,6 +83,7 @@ class Report:
                 print_failure(status, output)
             if failures:
                 self.failed.append(name)
+                self.first_faults += [f"{name}: {line}" for line in FAULT.findall(failures[0][1])[:FAULT_LINES]]
             for result, count in zip(results, counts):
                 output = result[1]
                 self.skipped += [f"{name}: {line}" for line in re.findall(r"(?m)^(?:➜|SKIPPED) (.*)", output)]
@@ -134,7 +128,7 @@ def end_to_end_commands():
     return [swift_tests(rf"EndToEndTests\.{name}\b") for name in sorted(types)]
 
 
-def run_suites(report, modules, small, browser, is_ci):
+def run_suites(report, modules, small, browser):
     modules = [name for name in modules if report.wants(name)]
     needs_pages = any(map(report.wants, ["browser", "web-types", "reference", "WebPagesTests", "APIServerTests", "EndToEndTests"]))
     needs_tools = needs_pages or report.wants("EscapingTests")
@@ -144,9 +138,8 @@ def run_suites(report, modules, small, browser, is_ci):
     cores = len(os.sched_getaffinity(0))
     with ThreadPoolExecutor(1) as screen, ThreadPoolExecutor(cores) as computing, ThreadPoolExecutor(cores) as waiting:
         # These commands use the time that the build leaves.
-        runs = [computing.submit(report.run, "images", *IMAGES, is_computing=True, is_preparation=True)] if is_ci else []
-        beside = [computing.submit(report.run, name, command, is_computing=True, has_tests=name not in ("lint", "web-types"))
-                  for name, command in small.items() if report.wants(name)]
+        runs = [computing.submit(report.run, name, command, is_computing=True, has_tests=name not in ("lint", "web-types"))
+                for name, command in small.items() if report.wants(name)]
         if any(map(report.wants, NEED_PROGRAM)) and not report.run("build", f"{MAKE} program", is_preparation=True):
             computing.shutdown(cancel_futures=True)
             return
@@ -163,23 +156,17 @@ def run_suites(report, modules, small, browser, is_ci):
             for name in COMPUTING:
                 if name in modules:
                     command = swift_tests(rf"{name}\.", is_parallel=True)
-                    beside.append(computing.submit(report.run, name, command, is_computing=True, has_tests=True))
+                    runs.append(computing.submit(report.run, name, command, is_computing=True, has_tests=True))
             if "EndToEndTests" in modules:
                 runs.append(waiting.submit(report.run, "EndToEndTests", *end_to_end_commands(), at_once=cores + 1, has_tests=True))
             for name in modules:
                 if name not in [*COMPUTING, "EndToEndTests"]:
                     runs.append(waiting.submit(report.run, name, swift_tests(rf"{name}\."), has_tests=True))
-        wait(runs)
-        # No test uses the program any more, so it can be linked again. The tests that only compute go on beside Xen.
-        if is_ci and not report.failed and report.run("static-program", STATIC_PROGRAM, is_preparation=True):
-            runs += [waiting.submit(report.run, name, command) for name, command in ON_SERVERS.items()]
-        for run in runs + beside:
+        for run in runs:
             run.result()
 
 
-def main(arguments):
-    is_ci = arguments == ["--ci"]
-    wanted = [] if is_ci else arguments
+def main(wanted):
     modules = sorted(folder.name for folder in (ROOT / "Tests").glob("*Tests"))
     small = {
         "lint": LINT,
@@ -198,7 +185,7 @@ def main(arguments):
     if unknown := [name for name in wanted if name not in names]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
     if not wanted:
-        print("This takes about 25 minutes on two cores after `make demo`, and twice as long on slow ones.")
+        print("This takes about 35 minutes on two cores after `make demo`, and twice as long on slow ones.")
 
     LOGS.parent.mkdir(exist_ok=True)
     lock = open(LOGS.with_suffix(".lock"), "w")
@@ -212,8 +199,10 @@ def main(arguments):
     os.environ["NO_COLOR"] = "1"
     began = time.monotonic()
     report = Report(wanted)
-    run_suites(report, modules, small, browser, is_ci)
+    run_suites(report, modules, small, browser)
 
+    for line in report.first_faults:
+        print(line)
     if report.commands.is_stopped:
         sys.exit("The tests were interrupted.")
     for line in report.skipped:
@@ -222,8 +211,7 @@ def main(arguments):
     if report.failed:
         # After a failed build, the suites that need it have not run either.
         again = " ".join(report.failed if set(report.failed) <= set(names) else wanted)
-        repeat = ".ci/run" if is_ci and not again else f"make test SUITES='{again}'"
-        print(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: {repeat}")
+        print(f"Failed after {took}: {', '.join(report.failed)}. The logs are in .build/test. Repeat with: make test SUITES='{again}'")
     else:
         print(f"All tests {'that could run ' if report.skipped else ''}have passed in {took}.")
     print(f"{report.passed_tests} passed, {report.failed_tests} failed")

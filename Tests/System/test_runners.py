@@ -181,6 +181,12 @@ class OneSuite(unittest.TestCase):
         self.assertTrue(has_passed)
         self.assertRegex(output, r"\Aok .* 7 tests\n\Z")
 
+    def test_the_first_fault_is_kept_for_the_end(self):
+        later = "for n in $(seq 100); do echo '___ test_later ___'; echo 'E   refused'; done"
+        self.result(f"echo '___ test_first ___'; echo '    source'; echo 'E   the cause'; {later}; false")
+        self.assertEqual(self.report.first_faults[:2], ["a: ___ test_first ___", "a: E   the cause"])
+        self.assertEqual(len(self.report.first_faults), run.FAULT_LINES)
+
     def test_a_suite_without_a_test_fails(self):
         self.assertFalse(self.result("echo '✔ Test run with 0 tests in 0 suites passed'")[0])
 

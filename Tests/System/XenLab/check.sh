@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The short test on Xen for .ci/run. It runs the short form of one-host.sh, with all its steps however long they take.
+# The short form of the suite xen. It runs the short form of one-host.sh, with all its steps however long they take.
 #
 #   check.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run it, and the output says why
 set -eu
