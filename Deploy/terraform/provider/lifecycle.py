@@ -1,6 +1,6 @@
 """The steps that all resources share."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -236,11 +236,11 @@ class PoolObject(iface.Resource):
         return any(self.run.pending(thing) is not None for thing in self.needs(wanted, wanted))
 
     @contextmanager
-    def dry(self, is_exact: bool, excused: tuple[str, ...] = ()) -> Iterator[None]:
-        """Turns the writes of `api` into dry runs. `excused` has the types of refusals that do not count, even for an exact one."""
+    def dry(self, is_exact: bool, excuses: Callable[[Values], bool] = lambda problem: False) -> Iterator[None]:
+        """Turns the writes of `api` into dry runs. `excuses` finds the refusals that do not count, even for an exact one."""
         real = self._client
         self._client = self._provider.connect(lambda text: None, DryClient)
-        self._client.excuses = lambda problem: problem.get("refusal") in excused if is_exact else depends_on_state(problem)
+        self._client.excuses = excuses if is_exact else depends_on_state
         try:
             yield
         finally:

@@ -52,7 +52,9 @@ OPTIONS = [
 # The refusals that end when the machine is off.
 WHILE_RUNNING = ("machine-state-forbids", "force-needed", "no-server-fits")
 # The refusals of a creation that can end when another machine is deleted.
-WHILE_FULL = ("quota-exceeded", "storage-full", "too-many-machines", "too-many-volumes", "too-many-tags", "no-server-fits")
+WHILE_FULL = ("too-many-machines", "too-many-tags", "no-server-fits")
+# Those that can end when its disks are deleted too.
+WHILE_STORAGE_FULL = ("storage-full", "too-many-volumes")
 
 
 def is_running(machine):
@@ -111,7 +113,7 @@ class Machine(PoolObject):
             macs = state["mac_addresses"] if self._macs is None else self._macs
             machine["interfaces"] = arranged(machine["interfaces"], state["interfaces"], macs)
         # After a restore in place, the pool counts all disks as made with the machine. The state knows which ones were only attached.
-        return machine and machine | {"attachedDevices": set(state["attached_disks"] or {})}
+        return machine and machine | {"attachedDevices": set(state["attached_disks"] or {}), "deletesDisks": state["delete_disks"]}
 
     def describe(self, document, state):
         guest = document.get("cloudInit", {})
@@ -208,8 +210,8 @@ class Machine(PoolObject):
             del present["group"]
         if "interfaces" in wanted or present != wanted or self.run.has_pending("network"):
             present["interfaces"] = [each for each in wanted.get("interfaces", []) if each["network"] not in pending]
-        present, excused = self._beside(former, present) if former else (present, ())
-        with self.dry(is_exact, excused):
+        present = self._beside(former, present) if former else present
+        with self.dry(is_exact, lambda problem: former is not None and self._ends_with(former, present, problem)):
             try:
                 self.api.write("POST", "vms", self.creation(present))
             except Failure as failure:
@@ -225,8 +227,8 @@ class Machine(PoolObject):
                     self.api.get(path("volumes", name))
 
     @staticmethod
-    def _beside(former: Values, wanted: Values) -> tuple[Values, tuple[str, ...]]:
-        """Returns a machine that can exist beside the one that it replaces, and the refusals that do not count for it."""
+    def _beside(former: Values, wanted: Values) -> Values:
+        """Returns a machine that can exist beside the one that it replaces."""
         twin = wanted | ({"name": f"plan-{uuid.uuid4().hex[:12]}"} if wanted["name"] == former["name"] else {})
         held = {(each["bridge"], address) for each in former["interfaces"] for address in bare(each.get("addresses"))}
         if "interfaces" in wanted:
@@ -234,13 +236,23 @@ class Machine(PoolObject):
                 each | {"addresses": None, "gateways": None}
                 if any((each["network"], address) in held for address in bare(each["addresses"])) else each
                 for each in wanted["interfaces"]]
-        # The former machine can have the last address of a range.
-        has_addresses = any(each["addresses"] for each in twin.get("interfaces", []))
-        return twin, WHILE_FULL if has_addresses else (*WHILE_FULL, "network-conflict")
+        return twin
+
+    def _ends_with(self, former: Values, twin: Values, problem: Values) -> bool:
+        """Whether the deletion of the former machine can end a refusal of its twin."""
+        refusal = problem.get("refusal")
+        deleted = self._disks(former)[0] if former["deletesDisks"] else []
+        if problem["code"] == "disk-quota-exceeded":
+            group = self.api.get(path("groups", problem["arguments"]["group"]))
+            freed = sum(volume["sizeMiB"] for volume in deleted if volume.get("group") == group["name"])
+            return problem["arguments"]["mebibytes"] - freed <= group["diskLimitMiB"]
+        if refusal == "network-conflict":
+            # The former machine can have the last address of a range.
+            return not any(each["addresses"] for each in twin.get("interfaces", []))
+        return refusal in WHILE_FULL or (refusal in WHILE_STORAGE_FULL and bool(deleted))
 
     def rehearse_change(self, document: Values, new: Values, planned: Values) -> None:
         stops = is_running(document) and (planned["running"] is False or bool(needing_stop(document, new)))
-        excused = WHILE_RUNNING if stops else ()
         rest = {name: value for name, value in new.items() if name not in ("group", "interfaces")}
         if any(self._is_pending("disk", name) for name in new.get("attached_disks", {}).values()):
             del rest["attached_disks"]
@@ -249,7 +261,8 @@ class Machine(PoolObject):
             with self.dry(is_exact):
                 self._assign(document, new["group"])
         # The group decides which networks and disks the machine may use.
-        with self.dry(is_exact and planned["group"] == document.get("group"), excused):
+        keeps_group = planned["group"] == document.get("group")
+        with self.dry(is_exact and keeps_group, lambda problem: stops and problem.get("refusal") in WHILE_RUNNING):
             Interfaces(self.api, document).rehearse(new.get("interfaces", []), self._pending_ranges(new))
             self._change_settings(document, rest, planned, is_off=stops or not is_running(document))
 

@@ -570,6 +570,20 @@ class Data(Project):
         self.apply((1, 0, 1), vm=vm)
         self.assertEqual(self.state("vm")["address"], "10.9.0.220")
 
+    def test_a_replacement_needs_room_in_the_quota_for_the_disks_that_stay(self):
+        ovm("group create tight --disk 24M")
+        vm = dict(SMALL, name="squeezed", group="tight", running=False, disks_mib=[16])
+        replace = "apply -auto-approve -replace=ovm_vm.it"
+        self.apply((1, 0, 0), vm=vm)
+
+        self.refuse(replace, "disk quota")
+        self.apply((0, 1, 0), vm=vm | dict(delete_disks=True))
+        self.refuse(replace, "disk quota", vm=vm | dict(delete_disks=True, disks_mib=[32]))
+        self.assertEqual(read("vm show squeezed")["uuid"], self.state("vm")["id"])
+
+        self.write(vm=vm | dict(delete_disks=True, disks_mib=[24]))
+        self.assertIn("1 added, 0 changed, 1 destroyed", self.tofu(replace))
+
     def test_a_rollback_and_a_restore_of_an_attached_disk_are_not_undone(self):
         vm = dict(SMALL, name="past", running=False, disks_mib=[8], attached_disks=dict(xvdf="${ovm_disk.it.name}"), delete_disks=True)
         self.apply((2, 0, 0), vm=vm, disk=dict(name="charts", size_mib=8))
