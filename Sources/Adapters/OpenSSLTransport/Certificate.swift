@@ -42,6 +42,18 @@ package final class Certificate: @unchecked Sendable, Hashable, CustomStringConv
         try self.init(owning: handle)
     }
 
+    /// The certificates of a PEM text. Empty if one of them is damaged.
+    static func all(in text: [UInt8]) -> [Certificate] {
+        let found = PEM.read(text) { bio -> [Certificate] in
+            var found: [Certificate] = []
+            while let handle = PEM_read_bio_X509(bio, nil, { _, _, _, _ in -1 }, nil) {
+                do throws(CertificateError) { found.append(try Certificate(owning: handle)) } catch { return [] }
+            }
+            return found
+        }
+        return String(decoding: text, as: UTF8.self).ranges(of: "-----BEGIN CERTIFICATE-----").count == found.count ? found : []
+    }
+
     /// Takes ownership of one reference to `handle`, also if it throws.
     init(owning handle: OpaquePointer) throws(CertificateError) {
         let notBefore = CertificateTime(asn1: X509_get0_notBefore(handle))

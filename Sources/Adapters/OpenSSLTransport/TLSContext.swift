@@ -29,6 +29,8 @@ package final class TLSContext: @unchecked Sendable {
     private static let chainDepth: Int32 = 1
     /// Public authorities issue certificates through others.
     private static let websiteChainDepth: Int32 = 8
+    /// The file with all authorities of Debian has about 200 KiB.
+    private static let authoritiesByteLimit: Int = 4 << 20
     static let securityLevel: Int32 = 2
     private static let cipherListTLS12 = "ECDHE+AESGCM:ECDHE+CHACHA20"
     private static let groups = "X25519:P-256"
@@ -38,7 +40,7 @@ package final class TLSContext: @unchecked Sendable {
     /// - Parameters:
     ///   - web: the certificate for clients that ask for one of its names.
     ///   - holder: the server's own context, if this is the context of the pool's address.
-    /// - Throws: ``TLSError/libraryFailed(operation:queue:)`` or ``TLSError/authoritiesUnreadable(path:queue:)``.
+    /// - Throws: ``TLSError/libraryFailed(operation:queue:)`` or ``TLSError/authoritiesUnreadable(cause:)``.
     package init(_ configuration: TLSConfiguration, web: CurrentWebCredential? = nil, holder: CurrentTLSContext? = nil) throws(TLSError) {
         ERR_clear_error()
         guard let handle = SSL_CTX_new(TLS_method()) else {
@@ -124,14 +126,32 @@ package final class TLSContext: @unchecked Sendable {
 
     private func trustWebsite(_ host: String, _ authorities: String?) throws(TLSError) {
         SSL_CTX_set_verify_depth(handle, Self.websiteChainDepth)
-        let isLoaded = authorities.map { SSL_CTX_load_verify_file(handle, $0) } ?? SSL_CTX_set_default_verify_paths(handle)
-        if isLoaded != 1, let authorities { throw .authoritiesUnreadable(path: authorities, queue: OpenSSLFailure.takeQueue()) }
-        try check(isLoaded == 1, "reading the system's CA certificates")
+        if let authorities {
+            try trustAuthorities(in: authorities)
+        } else {
+            try check(SSL_CTX_set_default_verify_paths(handle) == 1, "reading the system's CA certificates")
+        }
         let parameters = SSL_CTX_get0_param(handle)
         X509_VERIFY_PARAM_set_hostflags(parameters, UInt32(X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
         // A certificate has IP addresses and names in different fields. The first function accepts only addresses.
         let isNamed = X509_VERIFY_PARAM_set1_ip_asc(parameters, host) == 1 || X509_VERIFY_PARAM_set1_host(parameters, host, 0) == 1
         try check(isNamed, "setting the host name for a TLS connection")
+    }
+
+    private func trustAuthorities(in path: String) throws(TLSError) {
+        let text: [UInt8]
+        do { text = try SecretFile.readText(path, limit: Self.authoritiesByteLimit, isSecret: false) } catch {
+            throw .authoritiesUnreadable(cause: error.message)
+        }
+        let authorities: [Certificate] = Certificate.all(in: text)
+        // The end of the text leaves an error in the queue.
+        ERR_clear_error()
+        guard !authorities.isEmpty else {
+            throw .authoritiesUnreadable(cause: "The file \(path) has no certificate, or a damaged one. Export the certificates as PEM.")
+        }
+        for authority in authorities {
+            try check(X509_STORE_add_cert(SSL_CTX_get_cert_store(handle), authority.handle) == 1, "loading a CA certificate of \(path)")
+        }
     }
 
     private func check(_ isDone: Bool, _ operation: String) throws(TLSError) {

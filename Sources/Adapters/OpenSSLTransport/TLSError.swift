@@ -20,8 +20,8 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooMuchBuffered(limit: Int)
     /// The configuration cannot be used.
     case configurationRefused(CertificateError)
-    /// The PEM file with the authorities for a web server cannot be loaded.
-    case authoritiesUnreadable(path: String, queue: [OpenSSLFailure])
+    /// The PEM file with the authorities for a web server cannot be loaded. `cause` has whole sentences.
+    case authoritiesUnreadable(cause: String)
     /// OpenSSL failed during `operation`. The causes include a lack of memory and a certificate that OpenSSL finds too weak.
     case libraryFailed(operation: String, queue: [OpenSSLFailure])
 
@@ -54,11 +54,8 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             """
         case .configurationRefused(let error):
             error.message
-        case .authoritiesUnreadable(let path, let queue):
-            """
-            The trusted CA certificates cannot be read from \(path)\(queue.clause). The setting `authorities` in sso.json must name a \
-            readable PEM file.
-            """
+        case .authoritiesUnreadable(let cause):
+            "The setting `authorities` in sso.json names no usable PEM file. \(cause)"
         case .libraryFailed(let operation, let queue):
             "OpenSSL failed while \(operation)\(queue.clause)."
         }

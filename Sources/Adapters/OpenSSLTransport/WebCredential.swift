@@ -24,7 +24,7 @@ package final class WebCredential: @unchecked Sendable {
     ///   - key: PEM text without a passphrase.
     package init(chain text: [UInt8], key keyText: [UInt8]) throws(Fault) {
         defer { ERR_clear_error() }
-        let chain = Self.certificates(in: text)
+        let chain = Certificate.all(in: text)
         guard let leaf = chain.first else { throw .noCertificate }
         // Without this callback, OpenSSL would ask for a passphrase on the terminal.
         guard let key = PEM.read(keyText, { PEM_read_bio_PrivateKey($0, nil, { _, _, _, _ in -1 }, nil) }) else { throw .unreadableKey }
@@ -77,18 +77,6 @@ package final class WebCredential: @unchecked Sendable {
         guard let stack = ovm_sk_X509_new_null() else { return 0 }
         defer { ovm_sk_X509_free(stack) }
         return chain.dropFirst().allSatisfy { ovm_sk_X509_push(stack, $0.handle) > 0 } ? body(stack) : 0
-    }
-
-    /// Empty if one of them is damaged.
-    private static func certificates(in text: [UInt8]) -> [Certificate] {
-        let found = PEM.read(text) { bio -> [Certificate] in
-            var found: [Certificate] = []
-            while let handle = PEM_read_bio_X509(bio, nil, { _, _, _, _ in -1 }, nil) {
-                do throws(CertificateError) { found.append(try Certificate(owning: handle)) } catch { return [] }
-            }
-            return found
-        }
-        return String(decoding: text, as: UTF8.self).ranges(of: "-----BEGIN CERTIFICATE-----").count == found.count ? found : []
     }
 }
 
