@@ -375,7 +375,8 @@ class Files(Project):
         machine = read("vm show web01")
         self.assertEqual(found["template"]["disks_mib"], [disk["sizeMiB"] for disk in read("template show linux")["disks"]])
         self.assertEqual((found["network"]["vlan"], found["network"]["gateways"]), (20, ["10.0.20.1"]))
-        self.assertEqual((found["vm"]["id"], found["vm"]["mac_addresses"]), (machine["uuid"], [machine["interfaces"][0]["mac"]]))
+        self.assertEqual(found["vm"]["id"], machine["uuid"])
+        self.assertEqual(found["vm"]["mac_addresses"], [each["mac"] for each in machine["interfaces"]])
         self.write_blocks(data=dict(ovm_vm=dict(it=dict(name="nobody"))))
         self.refuse("plan", "has no nobody")
 
