@@ -107,15 +107,20 @@ class ModuleTests(unittest.TestCase):
             first, memory="1G", vcpus=2, disks=["1G", "32M"], networks=["shop", "inner"], addresses=["10.0.20.201/24"], user="anna",
             dns=["FD00:0::1"], firewall=["udp:53", "tcp:443"], tags=dict(role="-db", old=None), autostart=False, protect="off",
             preferred_servers=["alpha"], gateways=["10.0.20.1"], hostname="one.example.org", search_domains=["example.org"],
-            network_config="version: 2 # hunter3", own_address=True, unplugged=True)
+            network_config="version: 2 # hunter3", unplugged=True)
         same_size = dict(user_data="#!/bin/sh\necho hunter2\n", network_config="version: 2 # hunter4")
         empty = dict(ssh_keys=[], dns=[], firewall=[], user_data="", network_config="", search_domains=[], preferred_servers=[])
 
         output = play(*(changes(vm("life", **options)) for options in (first, second, same_size, empty)), OVM_POOL=ANNA)
+        # Other groups use the network too, so only a manager lets the guest set its address.
+        own_address = vm("life", addresses=["10.0.20.202/24"], own_address=True)
+        play(fails(own_address, "Only a manager"), OVM_POOL=ANNA)
+        self.assertEqual(show("life")["addresses"][0], "10.0.20.201")
+        play(changes(own_address))
         machine, arguments = show("life"), (FOLDER / "arguments").read_text()
         play(changes(vm("life", state="absent")), OVM_POOL=ANNA)
 
-        self.assertEqual((machine["owner"], machine["requirements"]["memoryMiB"], machine["addresses"][0]), ("anna", 1024, "10.0.20.201"))
+        self.assertEqual((machine["owner"], machine["requirements"]["memoryMiB"], machine["addresses"][0]), ("anna", 1024, "10.0.20.202"))
         self.assertNotIn("hunter", output + arguments)
         self.assertIn("life-disk1", ovm("disk ls --fresh -o name"))
 
