@@ -76,6 +76,9 @@ class PoolObject(iface.Resource):
         """The objects that this one refers to after the run. Both arguments have only known values."""
         return set()
 
+    def announce_omitted(self, current: Values, config: Values) -> None:
+        """Tells the run about a reference that the object keeps, although the file omits it."""
+
     def claims(self, planned: Values) -> set[Thing]:
         """The addresses that no other resource may have."""
         return set()
@@ -153,6 +156,7 @@ class PoolObject(iface.Resource):
         with self._call(ctx, current):
             self.run.note_managed(self.thing(current["name"]), current)
             self._announce(self.thing(current["name"]), caller, planned, config)
+            self.announce_omitted(current, config)
             if planned != current and not self.replacing(current, planned):
                 self.review(current, planned)
                 if is_known(planned["name"]):

@@ -88,6 +88,10 @@ class Disk(StepwiseObject):
     def needs(self, planned: Values, config: Values) -> set[Thing]:
         return {Thing("group", config["group"])} if "group" in config else set()
 
+    def announce_omitted(self, current: Values, config: Values) -> None:
+        if config["group"] is None and current["group"] and (document := self.fetch(current)):
+            self.run.note_follower(self.thing(current["name"]), Thing("group", current["group"]), set(self._users(document)))
+
     def is_deleted(self, state: Values) -> bool:
         return state["delete_data"] is True
 

@@ -42,6 +42,7 @@ class Run:
         self._pending: dict[Thing, dict[str, Any]] = {}
         self._needs: dict[Thing, set[Thing]] = {}
         self._deleted: set[Thing] = set()
+        self._followers: dict[Thing, tuple[Thing, set[Thing]]] = {}
         self._deferred: dict[Thing, Callable[[], bool]] = {}
         self._deleting = threading.Lock()
         self._calls = 0
@@ -102,6 +103,19 @@ class Run:
             self._deleted.add(thing)
             for user in sorted(user for user, needs in self._needs.items() if thing in needs):
                 raise self._still_needed(thing, user)
+            self._check_followers()
+
+    def note_follower(self, disk: Thing, group: Thing, machines: set[Thing]) -> None:
+        """A disk without a `group` in the file leaves its group only with one of its machines."""
+        with self._lock:
+            self._followers[disk] = (group, machines)
+            self._check_followers()
+
+    def _check_followers(self) -> None:
+        for disk, (group, machines) in sorted(self._followers.items()):
+            if {group, *machines} <= self._deleted:
+                del self._followers[disk]
+                raise Failure(f"This run deletes {group}, but {disk} would stay in it. Keep the group, or set `group` for the disk.")
 
     @staticmethod
     def _still_needed(thing: Thing, user: Thing) -> Failure:

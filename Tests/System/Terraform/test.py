@@ -219,6 +219,21 @@ class Changes(Project):
 
         self.assertEqual({"ward1", "ward2"} & {*names("group")}, set())
 
+    def test_the_plan_keeps_a_group_in_which_a_disk_would_stay(self):
+        vm = dict(SMALL, name="lodger", running=False, delete_disks=True, attached_disks=dict(xvdf="${ovm_disk.it.name}"))
+        disk = dict(name="luggage", size_mib=8, delete_data=True)
+        member = vm | dict(group="${ovm_group.it.name}")
+        self.apply((2, 0, 0), vm=vm, disk=disk)
+        self.write(vm=member, disk=disk, group=dict(name="hostel"))
+        self.tofu("apply -auto-approve")
+
+        self.refuse("plan", "disk luggage would stay in it", disk=disk)
+        self.apply((0, 1, 0), vm=member | dict(attached_disks={}), disk=disk, group=dict(name="hostel"))
+        self.refuse("plan", "disk luggage would stay in it", vm=vm | dict(attached_disks={}, group="shop"), disk=disk)
+
+        self.apply((0, 2, 1), vm=vm | dict(attached_disks={}, group="shop"), disk=disk | dict(group="shop"))
+        self.assertNotIn("hostel", names("group"))
+
     def test_each_resource_is_imported_and_changed(self):
         group = ["${ovm_group.it.name}"]
         first = dict(
