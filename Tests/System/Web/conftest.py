@@ -58,7 +58,7 @@ class Pool:
             with link.makefile() as answers:
                 assert any("controlled" in line for line in answers), "the simulated host did not answer"
 
-    def end(self, name, number=signal.SIGKILL):
+    def end(self, name, number):
         """Ends the agent of a server. A killed agent keeps the lock of its data directory until its last write has returned."""
         ended = os.pidfd_open(self.servers[name]["pid"])
         self.signal(number, name)
@@ -213,7 +213,7 @@ def halted(pool):
 @pytest.fixture
 def killed(pool):
     """Kills the agent of a server. If the test fails before it has started the agent again, the later tests still get a whole pool."""
-    yield pool.end
+    yield lambda name: pool.end(name, signal.SIGKILL)
     for name in list(pool.ended):
         pool.start(name)
         pool.wait_for(name)
