@@ -124,7 +124,8 @@ def test(server, witness, packages):
         server.shell("ovm alert set --mail-to root@localhost")
         server.shell("mkdir /full; mount -t tmpfs -o size=30M full /full; ovm storage create /full; ovm disk create junk --size 4M --repository full")
         server.shell("cat /dev/zero >/full/disks/junk.img || systemctl restart ovm-agent")
-        expect(server.ovm("storage show full")["status"], "ready")
+        # systemctl returns before the new agent has reported its storage.
+        until("the repository", lambda: server.ovm("storage show full")["status"] == "ready", pause=0.5)
 
     # The master sends the mail. After the next step has begun, that can be the witness.
     with step(server.name, "Debian's sendmail delivers the alert about the full repository"):
