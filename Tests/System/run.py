@@ -185,7 +185,7 @@ def main(wanted):
     if unknown := [name for name in wanted if name not in names]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
     if not wanted:
-        print("This takes about 35 minutes on two cores after `make demo`, and twice as long on slow ones.")
+        print("This takes about 40 minutes on two cores after `make demo`, and twice as long on slow ones.")
 
     LOGS.parent.mkdir(exist_ok=True)
     lock = open(LOGS.with_suffix(".lock"), "w")
