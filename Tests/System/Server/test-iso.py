@@ -338,11 +338,13 @@ class Test:
             return result["status"] != "running" and result
 
         server = (self.mirrored or [self.first])[0]
-        with step(server.name, "the self-test passes, and has tried each kind of check"):
+        with step(server.name, "the self-test has the right result, and has tried each kind of check"):
             self.shell(server, "ovm pool self-test --no-wait")
             result = until("the end of the self-test", ended, pause=60)
             print(last(), flush=True)
-            expect(result["status"], "passed")
+            # The two mirrored servers have no witness, so the test must say that they cannot protect a machine.
+            failed = [check["kind"] for check in result["checks"] if check["status"] == "failed"]
+            expect((result["status"], failed), ("failed", ["protection"]) if self.mirrored else ("passed", []))
             expect(CHECKS - {check["kind"] for check in result["checks"] if check["status"] in ("passed", "warning")}, set())
 
 

@@ -46,7 +46,6 @@ def test_an_election_closes_no_menu_and_no_dialog(tab, pool, halted):
 def test_connection_lost(tab, pool, killed):
     screen = tab()
     page = screen.open("vms")
-    # After the elections of the tests before, the server may not know yet that the machine runs. Its row has no button then.
     expect(page.get_by_role("button", name="Stop web01")).to_be_enabled()
     killed(pool.first)
     expect(page.get_by_text("This server does not answer")).to_be_visible()
