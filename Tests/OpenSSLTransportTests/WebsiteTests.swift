@@ -54,6 +54,13 @@ struct WebsiteTests {
         #expect(pair.connectingSeen.seen.handshake != nil)
     }
 
+    @Test("an authority may have the form of `openssl x509 -trustout`")
+    func readsTrustedForm() throws {
+        let pair = try connect(to: "login.example.org") { Data($0.replacing(" CERTIFICATE-", with: " TRUSTED CERTIFICATE-").utf8) }
+
+        #expect(pair.connectingSeen.seen.handshake != nil)
+    }
+
     @Test("a file of authorities that is no text, empty or cut is refused with its cause")
     func namesCause() throws {
         let files: [(saved: (String) -> Data, cause: String)] = [

@@ -46,12 +46,14 @@ package final class Certificate: @unchecked Sendable, Hashable, CustomStringConv
     static func all(in text: [UInt8]) -> [Certificate] {
         let found = PEM.read(text) { bio -> [Certificate] in
             var found: [Certificate] = []
-            while let handle = PEM_read_bio_X509(bio, nil, { _, _, _, _ in -1 }, nil) {
+            while let handle = PEM_read_bio_X509_AUX(bio, nil, { _, _, _, _ in -1 }, nil) {
                 do throws(CertificateError) { found.append(try Certificate(owning: handle)) } catch { return [] }
             }
             return found
         }
-        return String(decoding: text, as: UTF8.self).ranges(of: "-----BEGIN CERTIFICATE-----").count == found.count ? found : []
+        let whole: String = String(decoding: text, as: UTF8.self)
+        let begun: Int = ["", "TRUSTED "].reduce(0) { $0 + whole.ranges(of: "-----BEGIN \($1)CERTIFICATE-----").count }
+        return begun == found.count ? found : []
     }
 
     /// Takes ownership of one reference to `handle`, also if it throws.
