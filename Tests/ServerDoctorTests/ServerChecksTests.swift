@@ -156,6 +156,16 @@ struct ServerChecksTests {
         #expect(report.names == ["bridge", "import-sandbox"])
     }
 
+    @Test("without a master, an old report of the agent does not fail a check that the command has seen pass")
+    func doubtsOldReport() {
+        let reported = ["mirror-degraded", "import-fails"].map { FailedCheckDocument(code: $0) }
+
+        let report = DoctorReport([.passed(.mirrors, ""), .skipped(.importSandbox, "")], agent: reported, hasMaster: false)
+
+        #expect(report.names == ["import-sandbox"])
+        #expect(report.checks.contains { $0.check == .mirrors && $0.status == .skipped && $0.detail.contains(reported[0].cause) })
+    }
+
     @Test("the agent repeats only failed checks soon, and that of the storage when the repositories change")
     func schedules() {
         var schedule = CheckSchedule()

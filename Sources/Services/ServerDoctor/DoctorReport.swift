@@ -5,11 +5,16 @@ package import APIDocuments
 package struct DoctorReport: NamedDocument, StyledText, Sendable {
     package let checks: [CheckResult]
 
-    /// - Parameter agent: the failures that the running agent of this server has reported.
-    package init(_ own: [CheckResult], agent: [FailedCheckDocument] = []) {
+    /// - Parameters:
+    ///   - agent: the failures that the running agent of this server has reported.
+    ///   - hasMaster: without a master, the agent cannot report that a failure has ended.
+    package init(_ own: [CheckResult], agent: [FailedCheckDocument] = [], hasMaster: Bool = true) {
         let others = agent.compactMap { failure -> CheckResult? in
             guard let fault = ServerFault(rawValue: failure.code), !own.contains(where: { $0.code == failure.code }) else { return nil }
             guard own.contains(where: { $0.check == fault.check && $0.status != .skipped }) else { return .failed(fault, failure.cause) }
+            guard hasMaster else {
+                return .skipped(fault.check, "The pool has no master, so the agent's last report can be outdated. \(failure.cause)")
+            }
             return .failed(fault, "The check fails only in the agent. \(failure.cause)", fix: Self.fixOfAgent)
         }
         checks = ServerCheck.allCases.flatMap { check in (own + others).filter { $0.check == check } }

@@ -6,6 +6,7 @@ import NIOHTTP1
 import NIOPosix
 import PoolModel
 package import ServerEnvironment
+import Synchronization
 
 /// One run of `ovm doctor`: the shared checks, the ports, and the failures that the agent has reported.
 package struct Examination: Sendable {
@@ -50,7 +51,8 @@ package struct Examination: Sendable {
         case nil: results = [.skipped(.ports, "The addresses of the agent are unknown, because the data directory does not answer.")]
         }
         let checks = ServerChecks(server, hypervisor: hypervisor, directory: directory, calls: calls)
-        report = DoctorReport(await checks.run(repositories: pool?.repositories) + results, agent: pool?.failedChecks ?? [])
+        results = await checks.run(repositories: pool?.repositories) + results
+        report = DoctorReport(results, agent: pool?.failedChecks ?? [], hasMaster: pool?.hasMaster ?? false)
         reachesPool = pool != nil
     }
 
@@ -115,6 +117,7 @@ package struct Examination: Sendable {
         /// The locations of the repositories that no server sees.
         let unseen: [String]
         let failedChecks: [FailedCheckDocument]
+        let hasMaster: Bool
         let connections: [CheckResult]
         let migrationNetwork: [CheckResult]
     }
@@ -127,7 +130,10 @@ package struct Examination: Sendable {
                     UniqueIdentifier(repository.identity).map { RepositoryPlace(kind: kind, location: repository.location, identity: $0) }
                 }
             }
-            let own = try await client.servers().elements.first { $0.id == server }
+            let hasMaster: Atomic<Bool> = Atomic(true)
+            var reader: PoolClient = client
+            reader.onOlderState = { _ in hasMaster.store(false, ordering: .relaxed) }
+            let own = try await reader.servers().elements.first { $0.id == server }
             var connections: [CheckResult] = []
             for repository in repositories {
                 guard let own, let source = repository.source else { continue }
@@ -139,7 +145,8 @@ package struct Examination: Sendable {
             }
             return PoolAnswer(
                 repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [],
-                connections: connections, migrationNetwork: own.map { migrationNetwork(of: $0) } ?? [])
+                hasMaster: hasMaster.load(ordering: .relaxed), connections: connections,
+                migrationNetwork: own.map { migrationNetwork(of: $0) } ?? [])
         }
     }
 
