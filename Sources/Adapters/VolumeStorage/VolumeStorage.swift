@@ -1,5 +1,6 @@
 package import AgentPorts
 package import PoolModel
+package import ServerEnvironment
 import Synchronization
 import SystemBasics
 
@@ -40,6 +41,7 @@ package final class VolumeStorage: VolumePort {
     let backups: (any BackupStorePort)?
     let threads = StorageThreads()
     let pace: CopyPace
+    let ledger: CopyLedger = CopyLedger()
     let soundPackages = SoundPackages()
     let memory = Mutex(Memory())
     let lookPace = LookPace()
@@ -101,6 +103,9 @@ package final class VolumeStorage: VolumePort {
             }
         } while await Cadence.wait(.seconds(5))
     }
+
+    /// The bytes of each running copy, import, export, upload, backup and restore, by job and repository. The call waits for no storage.
+    package func copyTraffic() -> [CopyTraffic] { ledger.traffic }
 
     // MARK: Looking
 
