@@ -76,6 +76,8 @@ make_system() {
   cd /
   # The pool would switch this service off anyway.
   ln -s /dev/null "$root/etc/systemd/system/xendomains.service"
+  # smartd would ask the disks of guests too. The agent asks the server's own.
+  ln -s /dev/null "$root/etc/systemd/system/smartmontools.service"
   # The pool mounts NFS 3 without locks. If an administrator's mount needs them, mount.nfs starts rpcbind.
   in_root systemctl --quiet disable rpcbind.service rpcbind.socket
   # This generator offers SSH to a hypervisor. In an emulator, it prints errors between the questions.

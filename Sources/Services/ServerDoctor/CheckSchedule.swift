@@ -6,7 +6,7 @@ struct CheckSchedule {
     /// The time after which a failed check runs again.
     static let retry = Duration.seconds(30)
     /// These checks start large programs. So their pause doubles after each failure, up to `longestRetry`.
-    private static let costly: Set<ServerCheck> = [.importSandbox, .backupTools]
+    private static let costly: Set<ServerCheck> = [.importSandbox, .backupTools, .diskHealth]
     private static let longestRetry = Duration.seconds(900)
     /// The time after which a check runs again that has passed or did not apply.
     static let review = Duration.seconds(3_600)

@@ -12,6 +12,7 @@ package struct ServerChecks: Sendable {
     private let server: ThisServer
     private let host: HostChecks
     private let storage: StorageCheck
+    private let diskHealth: DiskHealthCheck
 
     package init(_ server: ThisServer, hypervisor: HypervisorKind, directory: DataDirectory) {
         self.init(server, hypervisor: hypervisor, directory: directory, calls: BoundedCalls())
@@ -23,6 +24,7 @@ package struct ServerChecks: Sendable {
         self.directory = directory
         host = HostChecks(server: server, calls: calls)
         storage = StorageCheck(server: server, calls: calls)
+        diskHealth = DiskHealthCheck(root: server.root, calls: calls)
     }
 
     /// Runs checks. Each step has a time limit.
@@ -55,6 +57,7 @@ package struct ServerChecks: Sendable {
         case (.firmware, .running(_, let commandLine)): return [BootChecks(root: server.root, xenCommandLine: commandLine).firmware()]
         case (.guestDisks, _): return [GuestDiskCheck.run(root: server.root)]
         case (.mirrors, _): return [MirrorCheck(root: server.root).run()]
+        case (.diskHealth, _): return [await diskHealth.run()]
         case (.consoleLogs, .running): return [await host.consoleLogs()]
         case (.shutdown, .running) where !directory.isFounded: return [.skipped(.shutdown, "The server is in no pool yet.")]
         case (.shutdown, .running): return [await host.shutdown()]

@@ -6,6 +6,7 @@ package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
     case firmware
     case guestDisks = "guest-disks"
     case mirrors
+    case diskHealth = "disk-health"
     case bridge
     case dhcp
     case tunnels
@@ -29,6 +30,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case guestDisksExposed = "guest-disks-exposed"
     case guestDiskInUse = "guest-disk-in-use"
     case mirrorDegraded = "mirror-degraded"
+    case diskFailing = "disk-failing"
     case noBridge = "no-bridge"
     case bridgeDown = "bridge-down"
     case bridgeWithoutPort = "bridge-without-port"
@@ -62,6 +64,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .firmwareMissing: .firmware
         case .guestDisksExposed, .guestDiskInUse: .guestDisks
         case .mirrorDegraded: .mirrors
+        case .diskFailing: .diskHealth
         case .noBridge, .bridgeDown, .bridgeWithoutPort: .bridge
         case .dhcpFails: .dhcp
         case .tunnelSilent: .tunnels
@@ -88,6 +91,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .guestDisksExposed: "udev reads the disks of guests, so Domain-0 can activate their volume groups and RAID arrays."
         case .guestDiskInUse: "Domain-0 has activated a volume or an array inside the disk of a guest. That can destroy the guest's data."
         case .mirrorDegraded: "A mirror or another RAID array of the server lacks a working disk. One more failure can destroy its data."
+        case .diskFailing: "A disk of the server reports that it is failing. Its data can be lost at any time."
         case .noBridge: "The server has no bridge, so its virtual machines can have no network."
         case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
         case .bridgeWithoutPort: "No bridge has a network card as its port, so the server's virtual machines reach no other computer."
@@ -152,6 +156,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             Run `ovm doctor` on the server, which names the array. Then see "Replace a disk of the mirror" in \
             /usr/share/doc/ovm/docs/how-to/server-settings.md.
             """
+        case .diskFailing:
+            "Run `sudo ovm doctor` on the server, which names the disk. Check that its data has a backup or a mirror, and replace the disk."
         case .migrationAddressMissing:
             """
             Give the server an address in the subnet that `ovm pool settings` shows, or correct that subnet. If the server has such an \
