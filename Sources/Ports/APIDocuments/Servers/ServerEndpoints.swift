@@ -82,6 +82,7 @@ extension API {
             query: [
                 APIParameter("server", .serverName, "only the virtual machines on this server"),
                 APIParameter("vm", .machineName, "only this virtual machine"),
+                APIParameter("repository", .repositoryName, "only the disks in this repository; not together with `vm`"),
                 APIParameter("from", .usagePeriod, "the length of the period until now, from 60s to 31622400s (a year); default: 86400s"),
                 APIParameter(
                     "step", .usageStep, "the length of a step: at least 15s, or 3600s if the period is longer than a day; default: 300s"),

@@ -6,6 +6,14 @@ package struct UsageDocument: APIObject {
     package var diskWritten: [Double?]?
     package var networkReceived: [Double?]?
     package var networkSent: [Double?]?
+    package var waitingProcessors: [Double?]?
+    package var guestMemoryMiB: [Double?]?
+    package var diskOperations: [Double?]?
+    package var diskLatencyMs: [Double?]?
+    package var droppedPackets: [Double?]?
+    package var jobTraffic: [Double?]?
+    package var domain0Processors: [Double?]?
+    package var domain0Memory: [Double?]?
     package var missing: [String]?
 
     package static let schema = SchemaNotes(
@@ -18,6 +26,14 @@ package struct UsageDocument: APIObject {
             Field("diskWritten", "The bytes per second that guests wrote to their disks."),
             Field("networkReceived", "The bytes per second that guests received from the network."),
             Field("networkSent", "The bytes per second that guests sent to the network."),
+            Field("waitingProcessors", "The average number of virtual CPUs that had work and did not run."),
+            Field("guestMemoryMiB", "The memory that guests use, by their own reports."),
+            Field("diskOperations", "The requests per second of guests to their disks."),
+            Field("diskLatencyMs", "The average time of such a request, in milliseconds."),
+            Field("droppedPackets", "The packets per second that were dropped at the interfaces of guests."),
+            Field("jobTraffic", "For a repository: the bytes per second that the pool's backups and copies read and wrote."),
+            Field("domain0Processors", "For a server: the used part of the CPUs of Domain-0, from 0 to 1."),
+            Field("domain0Memory", "For a server: the used part of the memory of Domain-0, from 0 to 1."),
             Field("missing", "The names of the servers that did not answer; absent if there are none. Their part is missing."),
         ])
 
