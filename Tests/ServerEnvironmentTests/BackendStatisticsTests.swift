@@ -37,6 +37,36 @@ struct BackendStatisticsTests {
         }
     }
 
+    @Test("a disk has the times of its block device, and an interface the dropped packets of both directions")
+    func readsTimesAndDrops() throws {
+        try withFolder { (folder) throws in
+            let net = "bus/xen-backend/devices/vif-7-0/net/vif7.0/statistics"
+            try Self.write(
+                [
+                    "bus/xen-backend/devices/vbd-7-51712/physical_device": "fd:1a\n", "\(net)/rx_dropped": "3\n",
+                    "\(net)/tx_dropped": "40\n",
+                    "dev/block/253:26/stat": "  10 0 80 25  5 0 40 100  2 90 125  1 0 8 3  0 0\n",
+                    "bus/xen-backend/devices/vbd-7-51728/physical_device": "0:0\n",
+                ], below: folder)
+
+            let read = BackendStatistics(of: [7], system: folder)
+
+            #expect(read.disks[7]?.map(\.timing) == [DiskTiming(requests: 16, milliseconds: 128, inFlight: 2), nil])
+            #expect(read.interfaces[7]?.map(\.droppedPackets) == [43])
+        }
+    }
+
+    @Test("the memory of this system is read, and an impossible report of a guest is not")
+    func readsMemory() throws {
+        let memory = try #require(MemoryUse.ofThisSystem())
+
+        #expect(memory.used > 0 && memory.used < memory.total)
+        #expect(MemoryUse(totalKibibytes: 8, availableKibibytes: 2)?.share == 0.75)
+        for (total, available) in [(0, 0), (4, 5), (4, -1), (Int.max, 1)] {
+            #expect(MemoryUse(totalKibibytes: total, availableKibibytes: available) == nil)
+        }
+    }
+
     @Test("data sent by a back end counts as received by the guest; an emulated card has its own counters")
     func readsInterfaces() throws {
         try withFolder { (folder) throws in

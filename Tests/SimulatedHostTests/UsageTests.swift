@@ -55,6 +55,28 @@ struct UsageTests {
         #expect([disk.readBytes, disk.writtenBytes, interface.receivedBytes, interface.sentBytes].allSatisfy { $0 ?? 0 > 0 })
     }
 
+    @Test("a planted load adds to the counters, which keep their values when it ends")
+    func plantsLoad() throws {
+        var scene = Scene()
+        let domain = try scene.runningDomain(7)
+        var load = SimulatedLoad()
+        load.waiting = 0.5
+        load.cap = 50
+        load.memoryPercent = 100
+
+        #expect(scene.model.control(.load(domain: domain, load), now: scene.now) == nil)
+        _ = scene.elapse(10_000)
+        let loaded = try #require(scene.model.usage(at: scene.now).first)
+        #expect(scene.model.control(.load(domain: domain, SimulatedLoad()), now: scene.now) == nil)
+        _ = scene.elapse(10_000)
+        let relieved = try #require(scene.model.usage(at: scene.now).first)
+        load.waiting = -1
+
+        #expect(loaded.cap == 50 && loaded.guestMemory?.share == 1 && relieved.cap == nil)
+        for usage in [loaded, relieved] { #expect(usage.waitTime == .seconds(5) + usage.processorTime / 50) }
+        #expect(scene.model.control(.load(domain: domain, load), now: scene.now) != nil)
+    }
+
     @Test("simulated work begins at zero and only grows, at a pace that changes", arguments: [0, 7_020, UInt64.max])
     func varies(seed: UInt64) {
         let activity = SimulatedActivity(seed: seed)

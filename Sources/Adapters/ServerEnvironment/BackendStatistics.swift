@@ -23,7 +23,10 @@ package struct BackendStatistics: Hashable, Sendable {
         let devices = SystemFile.names(in: folder, limit: Self.mostDevices).compactMap { Device($0) }
         for device in devices.sorted(by: { $0.number < $1.number }) where domains.contains(device.domain) {
             switch device.kind {
-            case .disk: disks[device.domain, default: []].append(Self.disk(device, in: "\(folder)/\(device.name)/statistics"))
+            case .disk:
+                var disk: DiskUsage = Self.disk(device, in: "\(folder)/\(device.name)/statistics")
+                disk.timing = Self.timing(of: "\(folder)/\(device.name)", system: system)
+                disks[device.domain, default: []].append(disk)
             case .interface:
                 // The interface may have another name than vif1.0.
                 guard let name = SystemFile.names(in: "\(folder)/\(device.name)/net", limit: 2).first else { continue }
@@ -49,11 +52,28 @@ package struct BackendStatistics: Hashable, Sendable {
             reads: number("\(folder)/rd_req"), writes: number("\(folder)/wr_req"))
     }
 
+    /// blkback measures no time. The block device below it does, and `physical_device` has its numbers in hexadecimal.
+    private static func timing(of backend: String, system: String) -> DiskTiming? {
+        let text: Substring = (SystemFile.text("\(backend)/physical_device") ?? "").prefix { $0 != "\n" }
+        let numbers: [UInt32] = text.split(separator: ":").compactMap { UInt32($0, radix: 16) }
+        guard numbers.count == 2, let counters = BlockDeviceCounters(number: "\(numbers[0]):\(numbers[1])", system: system) else {
+            return nil
+        }
+        return DiskTiming(
+            requests: counters.reads.operations &+ counters.writes.operations &+ counters.discards.operations,
+            milliseconds: counters.reads.milliseconds &+ counters.writes.milliseconds &+ counters.discards.milliseconds,
+            inFlight: counters.inFlight)
+    }
+
     /// Reads the counters of an interface. The back end sends the data that the guest receives, so both directions are exchanged.
     private static func interface(_ name: String, in folder: String) -> InterfaceUsage {
-        InterfaceUsage(
+        var usage: InterfaceUsage = InterfaceUsage(
             name: name, receivedBytes: number("\(folder)/tx_bytes"), sentBytes: number("\(folder)/rx_bytes"),
             receivedPackets: number("\(folder)/tx_packets"), sentPackets: number("\(folder)/rx_packets"))
+        if let received: UInt64 = number("\(folder)/tx_dropped"), let sent: UInt64 = number("\(folder)/rx_dropped") {
+            usage.droppedPackets = received &+ sent
+        }
+        return usage
     }
 
     /// Reads a file that contains one number and nothing else.

@@ -115,7 +115,9 @@ final class HostDesk {
             let documents = model.domainReports.map { DomainDocument($0, hasPassthrough: model.hasPassthrough($0.domain)) }
             connection.answer(request.id, .domains(documents))
         case .facts: connection.answer(request.id, .facts(FactsDocument(model.facts)))
-        case .usage: connection.answer(request.id, .usage(model.usageDocuments(at: HostClock.now())))
+        case .usage:
+            let now: MonotonicInstant = HostClock.now()
+            connection.answer(request.id, .usage(model.usageDocuments(at: now), domain0: model.domain0.advanced(to: now)))
         case .boot: connection.answer(request.id, .boot(model.boot.description))
         case .hardware: connection.answer(request.id, .hardware(hardware.description))
         case .attachText(let domain):

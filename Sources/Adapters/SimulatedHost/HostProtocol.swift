@@ -48,7 +48,7 @@ enum HostReply: Codable, Sendable {
     case subscribed
     case domains([DomainDocument])
     case facts(FactsDocument)
-    case usage([UsageDocument])
+    case usage([UsageDocument], domain0: SimulatedDomain0?)
     case boot(String)
     case hardware(String)
     /// The operation has ended. `failure` is a sentence if it failed.

@@ -32,6 +32,7 @@ struct SimulatedDomain: Hashable, Sendable {
     var dump: String?
     /// Whether the state has changed to `running` or from it.
     var hasRun: Bool = false
+    var planted: PlantedLoad?
 
     var ownership: DomainOwnership? { specification?.ownership }
     var identity: SimulatedDomainIdentity { SimulatedDomainIdentity(number: number, name: name, uuid: uuid, ownership: ownership) }

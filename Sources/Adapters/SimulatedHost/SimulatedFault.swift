@@ -31,6 +31,10 @@ package enum SimulatedHostControl: Hashable, Sendable, Codable {
     /// Starts a running domain without the pool.
     case startForeign(ForeignDomain)
     case setDurations(SimulatedDurations)
+    /// Replaces the planted load of a guest.
+    case load(domain: UInt32, SimulatedLoad)
+    /// Sets the used part of the CPUs and of the memory of Domain-0.
+    case loadDomain0(processorPercent: Int, memoryPercent: Int)
 }
 
 /// The way a guest ends by itself. It corresponds to `DomainEnd` and is used by tools.

@@ -30,7 +30,18 @@ extension SimulatedHostModel {
         case .ignoreShutdown(let name, let ignores): try setIgnoring(name, ignores)
         case .startForeign(let foreign): try startForeign(foreign, at: now)
         case .setDurations(let durations): self.durations = durations
+        case .load(let number, let load): try plant(load, in: number, at: now)
+        case .loadDomain0(let processors, let memory):
+            guard (0...100).contains(processors), (0...100).contains(memory) else { throw .badLoad }
+            domain0.load(processorPercent: processors, memoryPercent: memory, at: now)
         }
+    }
+
+    private mutating func plant(_ load: SimulatedLoad, in number: UInt32, at now: MonotonicInstant) throws(SimulatedRefusal) {
+        guard load.isPossible else { throw .badLoad }
+        let former: PlantedLoad? = try living(number).planted
+        let time: Duration = runs[number]?.lengthHere(at: now) ?? .zero
+        domains[number]?.planted = PlantedLoad(load: load, since: time, former: former?.sums(at: time))
     }
 
     private func requireBounded(_ fault: SimulatedFault) throws(SimulatedRefusal) {

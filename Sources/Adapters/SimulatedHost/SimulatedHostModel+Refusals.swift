@@ -23,6 +23,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
     case tooManyFaults
     case tooManyIgnoringGuests
     case badDuration
+    case badLoad
     case badCause
     case notEnded(UInt32)
     case notSuspended(UInt32)
@@ -56,6 +57,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
             "The request exceeds the maximum memory (`maxmem`) or the maximum CPUs (`maxvcpus`) of domain \(number)."
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
+        case .badLoad: "A value of the planted load is below zero or too large."
         case .notEnded(let number):
             "The guest's memory cannot be dumped, because the guest (domain \(number)) is still running."
         case .notSuspended(let number): "The guest (domain \(number)) is not in the suspended state."

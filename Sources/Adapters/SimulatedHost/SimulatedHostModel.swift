@@ -35,6 +35,7 @@ package struct SimulatedHostModel: Sendable {
     /// The running time of each domain.
     var runs: [UInt32: SimulatedRun] = [:]
     var fencing = SimulatedFencing()
+    var domain0: SimulatedDomain0 = SimulatedDomain0()
     /// The changes since the last call of `advance`.
     var changes: [SimulatedHostChange] = []
 

@@ -5,7 +5,7 @@ import NIOPosix
 package import PoolModel
 
 /// The agent's connection to a served host. It connects on the first request, and again after a connection has broken.
-package final class SimulatedHypervisor: HypervisorPort {
+package final class SimulatedHypervisor: HypervisorPort, Domain0Port {
     let eventLoop: any EventLoop
     let socketPath: String
     private let link: NIOLoopBoundBox<HypervisorLink>
@@ -77,7 +77,7 @@ package final class SimulatedHypervisor: HypervisorPort {
     }
 
     package func usage() async throws(HypervisorError) -> [DomainUsage] {
-        guard case .usage(let documents) = try await look(.usage, within: min(timeout, Self.usageTimeout)) else { throw Self.mismatch }
+        guard case .usage(let documents, _) = try await look(.usage, within: min(timeout, Self.usageTimeout)) else { throw Self.mismatch }
         guard documents.count <= SimulatedHostLimits.domains else { throw Self.tooManyDomains }
         do throws(DocumentFault) {
             var usage: [DomainUsage] = []
@@ -85,6 +85,15 @@ package final class SimulatedHypervisor: HypervisorPort {
             return usage
         } catch {
             throw .invalidAnswer(reason: error.reason)
+        }
+    }
+
+    package func domain0Usage() async -> Domain0Usage? {
+        do throws(HypervisorError) {
+            guard case .usage(_, let domain0) = try await look(.usage, within: min(timeout, Self.usageTimeout)) else { return nil }
+            return domain0?.usage
+        } catch {
+            return nil
         }
     }
 

@@ -75,6 +75,8 @@ struct UsageDocument: Codable, Sendable {
     let interfaces: Int
     /// See ``SimulatedCapacity/variesLoad``.
     var varies = false
+    /// The sums of the planted loads.
+    var planted: SimulatedLoad?
 
     /// Returns the resource usage.
     ///
@@ -82,7 +84,7 @@ struct UsageDocument: Codable, Sendable {
     func usage() throws(DocumentFault) -> DomainUsage {
         let counts = 0...DomainUsage.mostDevices
         guard nanoseconds >= 0, (0...SimulatedHostLimits.memory.count).contains(memory), (0...65_536).contains(virtualCPUs),
-            counts.contains(disks), counts.contains(interfaces)
+            counts.contains(disks), counts.contains(interfaces), planted?.isPossible != false
         else { throw DocumentFault("the usage values of domain \(domain) are impossible") }
         let milliseconds = UInt64(nanoseconds / 1_000_000)
         let owner = try ownership.ownership()
@@ -93,19 +95,34 @@ struct UsageDocument: Codable, Sendable {
         }
         // The time of each CPU. Work grows by less than 16 in a millisecond. The calculation uses milliseconds, so it cannot overflow.
         let busy = varies ? SimulatedActivity(seed: owner.machine.number).work(after: milliseconds) / 16 : milliseconds / 8
-        return DomainUsage(
+        /// Only the first disk and the first interface have the planted load.
+        func added(_ amount: Double?, _ place: Int) -> UInt64 { place == 0 ? UInt64(amount ?? 0) : 0 }
+        let usual: Duration = .milliseconds(Int64(busy) * Int64(virtualCPUs))
+        var usage: DomainUsage = DomainUsage(
             domain: domain, ownership: owner,
-            processorTime: .milliseconds(Int64(busy) * Int64(virtualCPUs)), memory: UInt64(memory) * 1_048_576,
+            processorTime: usual + .seconds(min(planted?.running ?? 0, 1e9)), memory: UInt64(memory) * 1_048_576,
             disks: (0..<disks).map { place in
                 let (reads, writes) = (count(20, place), count(12, place))
-                return DiskUsage(
-                    name: Self.diskName(place), readBytes: reads * 16_384, writtenBytes: writes * 8_192, reads: reads, writes: writes)
+                let requests: UInt64 = added(planted?.diskRequests, place)
+                var disk: DiskUsage = DiskUsage(
+                    name: Self.diskName(place), readBytes: reads * 16_384, writtenBytes: writes * 8_192 + added(planted?.diskBytes, place),
+                    reads: reads, writes: writes + requests)
+                let time: UInt64 = reads + 3 * writes + added(planted?.diskMilliseconds, place)
+                disk.timing = DiskTiming(requests: reads + writes + requests, milliseconds: UInt32(truncatingIfNeeded: time))
+                return disk
             },
             interfaces: (0..<interfaces).map { place in
                 let (received, sent) = (count(50, place), count(30, place))
-                return InterfaceUsage(
+                var interface: InterfaceUsage = InterfaceUsage(
                     name: "\(place)", receivedBytes: received * 900, sentBytes: sent * 300, receivedPackets: received, sentPackets: sent)
+                interface.droppedPackets = added(planted?.droppedPackets, place)
+                return interface
             })
+        usage.waitTime = usual / 50 + .seconds(min(planted?.waiting ?? 0, 1e9))
+        usage.cap = planted?.cap
+        let usedPercent: Int = planted?.memoryPercent ?? 30 + Int(owner.machine.number % 5) * 10
+        usage.guestMemory = MemoryUse(totalKibibytes: memory * 1_024, availableKibibytes: memory * 1_024 * (100 - usedPercent) / 100)
+        return usage
     }
 
     /// Returns xvda to xvdz, then xvdaa and so on.
@@ -140,13 +157,15 @@ extension SimulatedHostModel {
         domains.keys.sorted().compactMap { number -> UsageDocument? in
             guard let domain = domains[number], let specification = domain.specification else { return nil }
             let requirements = specification.requirements
+            let time: Duration = runs[number]?.lengthHere(at: now) ?? .zero
             return UsageDocument(
                 domain: number, ownership: OwnershipDocument(specification.ownership),
-                nanoseconds: (runs[number]?.lengthHere(at: now) ?? .zero).wholeNanoseconds, memory: domain.memory.count,
+                nanoseconds: time.wholeNanoseconds, memory: domain.memory.count,
                 // Use the number of CPUs from the start, because the total CPU time must never decrease.
                 virtualCPUs: max(0, min(requirements.virtualCPUs, 65_536)),
                 disks: min(requirements.diskPaths.count, DomainUsage.mostDevices),
-                interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices), varies: capacity.variesLoad)
+                interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices), varies: capacity.variesLoad,
+                planted: domain.planted?.sums(at: time))
         }
     }
 }

@@ -139,3 +139,57 @@ static inline int ovm_xenctrl_list(const ovm_xenctrl *_Nonnull xen, uint32_t fir
     }
     return count;
 }
+
+/* Reads the states of virtual CPUs. It has its own handle, so that one thread can keep it open. */
+typedef struct ovm_scheduler {
+    ovm_xenctrl xen;
+    __typeof__(xc_vcpu_getinfo) *_Nullable vcpu;
+    __typeof__(xc_sched_credit2_domain_get) *_Nullable credit2;
+    __typeof__(xc_sched_credit_domain_get) *_Nullable credit;
+} ovm_scheduler;
+
+typedef struct ovm_waiting_domain {
+    uint32_t number;
+    /* Its virtual CPUs that are online, and neither running nor blocked. */
+    uint32_t waiting;
+} ovm_waiting_domain;
+
+static inline bool ovm_scheduler_open(ovm_scheduler *_Nonnull scheduler, const char *_Nonnull name) {
+    void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL) return false;
+    scheduler->vcpu = dlsym(library, "xc_vcpu_getinfo");
+    scheduler->credit2 = dlsym(library, "xc_sched_credit2_domain_get");
+    scheduler->credit = dlsym(library, "xc_sched_credit_domain_get");
+    return scheduler->vcpu && scheduler->credit2 && scheduler->credit && ovm_xenctrl_open(&scheduler->xen, name);
+}
+
+/* The list fits into one page, and libxencall keeps such buffers between calls. */
+enum { ovm_domains_of_sample = 32 };
+
+/* Samples up to `ovm_domains_of_sample` domains, from the number `first` on. Returns their count, or a negative number.
+ * Xen marks a domain as blocked if all its CPUs are, so an idle domain costs no call of its own.
+ */
+static inline int ovm_scheduler_sample(const ovm_scheduler *_Nonnull scheduler, uint32_t first, ovm_waiting_domain *_Nonnull domains) {
+    xc_domaininfo_t found[ovm_domains_of_sample];
+    int count = scheduler->xen.list(scheduler->xen.handle, first, ovm_domains_of_sample, found);
+    for (int i = 0; i < count; i++) {
+        domains[i] = (ovm_waiting_domain){found[i].domain, 0};
+        if (found[i].flags & (XEN_DOMINF_blocked | XEN_DOMINF_paused | XEN_DOMINF_shutdown | XEN_DOMINF_dying)) continue;
+        uint32_t online = 0;
+        for (uint32_t number = 0; number <= found[i].max_vcpu_id && online < found[i].nr_online_vcpus; number++) {
+            xc_vcpuinfo_t info;
+            if (scheduler->vcpu(scheduler->xen.handle, found[i].domain, number, &info) != 0) break;
+            online += info.online != 0;
+            domains[i].waiting += info.online && !info.running && !info.blocked;
+        }
+    }
+    return count;
+}
+
+/* The cap in hundredths of one CPU. 0 without one, and with a scheduler that has no caps. */
+static inline unsigned ovm_scheduler_cap(const ovm_scheduler *_Nonnull scheduler, uint32_t domain) {
+    struct xen_domctl_sched_credit2 credit2;
+    struct xen_domctl_sched_credit credit;
+    if (scheduler->credit2(scheduler->xen.handle, domain, &credit2) == 0) return credit2.cap;
+    return scheduler->credit(scheduler->xen.handle, domain, &credit) == 0 ? credit.cap : 0;
+}

@@ -14,6 +14,12 @@ package struct DomainUsage: Hashable, Sendable {
     package let disks: [DiskUsage]
     /// By name, at most ``mostDevices``.
     package let interfaces: [InterfaceUsage]
+    /// The time in which its virtual CPUs had work and did not run, together. It is an estimate, and only grows. Nil if it is unknown.
+    package var waitTime: Duration?
+    /// The limit of its CPU time, in hundredths of one CPU. Nil without a limit.
+    package var cap: Int?
+    /// The guest's own report, which may be false or old. Nil if the guest makes none.
+    package var guestMemory: MemoryUse?
 
     /// The largest number of disks of one domain, and also of interfaces.
     package static let mostDevices = 64
@@ -41,6 +47,7 @@ package struct DiskUsage: Hashable, Sendable {
     package let reads: UInt64?
     /// The number of write requests.
     package let writes: UInt64?
+    package var timing: DiskTiming?
 
     package init(name: String, readBytes: UInt64?, writtenBytes: UInt64?, reads: UInt64?, writes: UInt64?) {
         self.name = name
@@ -59,6 +66,8 @@ package struct InterfaceUsage: Hashable, Sendable {
     package let sentBytes: UInt64?
     package let receivedPackets: UInt64?
     package let sentPackets: UInt64?
+    /// The packets of both directions that the server could not deliver. Those that a firewall refuses do not count.
+    package var droppedPackets: UInt64?
 
     package init(name: String, receivedBytes: UInt64?, sentBytes: UInt64?, receivedPackets: UInt64?, sentPackets: UInt64?) {
         self.name = name
@@ -67,4 +76,57 @@ package struct InterfaceUsage: Hashable, Sendable {
         self.receivedPackets = receivedPackets
         self.sentPackets = sentPackets
     }
+}
+
+/// The requests of a guest at the block device that Domain-0 has for its disk.
+package struct DiskTiming: Hashable, Sendable {
+    /// The finished reads, writes, discards and flushes.
+    package let requests: UInt64
+    /// The sum of their times. It begins at zero again after an overflow.
+    package let milliseconds: UInt32
+    /// The requests that have begun and have not ended.
+    package let inFlight: UInt64
+
+    package init(requests: UInt64, milliseconds: UInt32, inFlight: UInt64 = 0) {
+        self.requests = requests
+        self.milliseconds = milliseconds
+        self.inFlight = inFlight
+    }
+}
+
+/// The memory of an operating system, in bytes. Its caches count as available.
+package struct MemoryUse: Hashable, Sendable {
+    package let total: UInt64
+    package let used: UInt64
+
+    /// Nil if a value is missing or impossible.
+    package init?(totalKibibytes: Int?, availableKibibytes: Int?) {
+        guard let total: Int = totalKibibytes, let available: Int = availableKibibytes else { return nil }
+        guard (1...1 << 40).contains(total), (0...total).contains(available) else { return nil }
+        self.total = UInt64(total) * 1_024
+        used = UInt64(total - available) * 1_024
+    }
+
+    /// From 0 to 1.
+    package var share: Double { Double(used) / Double(total) }
+}
+
+/// The resources of Domain-0 itself, which serves the disks and the networks of all guests.
+package struct Domain0Usage: Hashable, Sendable {
+    package let processors: Int
+    /// The time in which its CPUs had no work, together. It only grows.
+    package let idleTime: Duration
+    package let memory: MemoryUse?
+
+    package init(processors: Int, idleTime: Duration, memory: MemoryUse?) {
+        self.processors = processors
+        self.idleTime = idleTime
+        self.memory = memory
+    }
+}
+
+/// A hypervisor that has a Domain-0.
+package protocol Domain0Port: Sendable {
+    /// Ends within a few seconds. Nil if the values cannot be read.
+    func domain0Usage() async -> Domain0Usage?
 }

@@ -23,6 +23,8 @@ package final class XenHypervisor: HypervisorPort {
     private let deviceLookers = CallThreads(most: 1, mostWaiting: 0)
     /// The threads for monitoring. Monitoring may send more requests while Xen hangs, so the agent's own queries must not wait for them.
     let usageLookers = CallThreads(most: 2, mostWaiting: 2)
+    /// The first reading of the usage starts it, so a process that reads none has no thread for it.
+    let schedulerWatch: Mutex<SchedulerWatch?> = Mutex(nil)
     /// The threads for changes.
     private let performers = CallThreads(most: 16, mostWaiting: 1_024)
     /// The threads that build domains. They open disks on storage that may hang, so no stop or pause waits for them.
