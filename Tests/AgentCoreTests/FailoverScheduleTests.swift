@@ -57,6 +57,21 @@ struct FailoverScheduleTests {
         #expect(Self.proposals(try Self.state(machines, AwaitedStart())).isEmpty)
     }
 
+    @Test("each look continues after the last one, so it finds the one machine among 300 that can start")
+    func takesTurns() throws {
+        let state = try Self.state((1...300).map { (order: 0, memory: $0 == 290 ? 100 : 900_000) }, AwaitedStart())
+        var schedule = StartSchedule()
+        schedule.follow(state, at: .zero, StartLimits())
+
+        let looks = (1...4).map { _ in
+            schedule.reconsider()
+            schedule.plan(state, isMaster: true, isComplete: true, at: .zero, StartLimits())
+            return schedule.proposals.map(\.machine.number)
+        }
+
+        #expect(looks == [[], [], [290], []])
+    }
+
     @Test("the pause doubles up to its limit", arguments: [(0, 1), (3, 8), (16, 120)])
     func pauses(doublings: Int, seconds: Int) throws {
         var wait = Self.failover(failedOn: [1, 2])

@@ -17,18 +17,6 @@ struct StartSchedule: Sendable {
         let noticed: MonotonicInstant
     }
 
-    /// The place of a machine within its order. Those of a fenced server come first, the largest first, as in the check for room.
-    private struct Rank: Comparable, Sendable {
-        let weight: Int
-        let machine: VirtualMachineID
-
-        init(_ machine: VirtualMachine) {
-            (weight, self.machine) = (machine.awaitedStart?.isFailover == true ? -machine.requirements.memory.count : 0, machine.id)
-        }
-
-        static func < (left: Rank, right: Rank) -> Bool { (left.weight, left.machine) < (right.weight, right.machine) }
-    }
-
     private(set) var proposals: [Proposal] = []
     /// The machines that waited or were being started at the last look, by start order.
     private var awaited: [Int: Set<VirtualMachineID>] = [:]
@@ -44,7 +32,7 @@ struct StartSchedule: Sendable {
     private var refused: Set<VirtualMachineID> = []
     private var reviewed = MonotonicInstant.zero
     /// The machine that was checked last, by start order. The next check continues after it, so that no machine is left out.
-    private var last: [Int: Rank] = [:]
+    private var last: [Int: StartQueue.Rank] = [:]
     /// The time at which the newest machine of a fenced server began to wait.
     private var failoverBegan: MonotonicInstant?
     /// The automatic starts on this server that the log does not have as overdue, by machine.
@@ -118,16 +106,18 @@ struct StartSchedule: Sendable {
             // Without this wait, the first server that boots would get all machines, and the order would count only among its own.
             if order > 0, isRoundOpen, !areServersBack { return }
             guard !isDelayed(before: order, at: now) else { return }
-            let (waiting, isStarting) = members(of: order, state)
             // Machines that cannot start must leave some checks for the later orders.
             var share = isRoundOpen ? checks : (checks + 1) / 2
             checks -= share
             // A share of ISO files may only boot more slowly than the servers.
-            let due: [VirtualMachine] = isRoundOpen ? waiting.filter { state.lostMedia(of: $0).isEmpty } : waiting
-            let mayStart = choose(among: due, of: order, state, &planned, &share, at: now, limits)
+            let mayStart: Bool = choose(in: order, state, &planned, &share, at: now, limits) {
+                !isRoundOpen || state.lostMedia(of: $0).isEmpty
+            }
             checks += share
+            // A start on a server that has become unreachable holds up nobody. It may take for ever.
+            let isStarting: Bool = state.machines.isStarting(in: order) { $0.placement?.isConfirmed == true && $0.holdsUpLaterOrders }
             // A machine that cannot start holds up the later orders only for a while. Its storage may never come back.
-            if isStarting || mayStart || isRoundOpen && !waiting.isEmpty { return }
+            if isStarting || mayStart || isRoundOpen && state.machines.startQueues[order] != nil { return }
         }
     }
 
@@ -137,8 +127,7 @@ struct StartSchedule: Sendable {
     ) {
         var half = checks / 2
         checks -= half
-        let order = AwaitedStart.orderOfNew
-        _ = choose(among: members(of: order, state).waiting, of: order, state, &planned, &half, at: now, limits)
+        _ = choose(in: AwaitedStart.orderOfNew, state, &planned, &half, at: now, limits) { _ in true }
         checks += half
     }
 
@@ -146,40 +135,36 @@ struct StartSchedule: Sendable {
         delayEnds.contains { $0.key < order && now < $0.value }
     }
 
-    /// The machines of an order that are off, by number, and whether another one is being started.
-    private func members(of order: Int, _ state: PoolState) -> (waiting: [VirtualMachine], isStarting: Bool) {
-        let machines = (awaited[order] ?? []).sorted().compactMap { state.machines[$0] }
-        // A start on a server that has become unreachable holds up nobody. It may take for ever.
-        return (machines.filter(\.waitsForStart), machines.contains { $0.placement?.isConfirmed == true && $0.holdsUpLaterOrders })
-    }
-
     /// Adds the machines that a server can take now to the proposals.
     ///
     /// - Returns: whether one of the machines that were checked may start soon, and the later orders wait for it.
     private mutating func choose(
-        among waiting: [VirtualMachine], of order: Int, _ state: PoolState, _ planned: inout [ServerID: Int], _ checks: inout Int,
-        at now: MonotonicInstant, _ limits: StartLimits
+        in order: Int, _ state: PoolState, _ planned: inout [ServerID: Int], _ checks: inout Int, at now: MonotonicInstant,
+        _ limits: StartLimits, where isDue: (VirtualMachine) -> Bool
     ) -> Bool {
-        var open: [VirtualMachine] = []
-        for machine in waiting where !refused.contains(machine.id) {
-            if machine.awaitedStart?.isFailover == true || !isPausing(machine, at: now, limits) { open.append(machine) }
+        guard let queue = state.machines.startQueues[order] else { return false }
+        // Each pause begins now, also that of a machine which this look does not reach.
+        var pausing: Set<VirtualMachineID> = []
+        for member in queue.members where member.hasFailed && !refused.contains(member.rank.machine) {
+            guard let machine = state.machines[member.rank.machine], machine.awaitedStart?.isFailover != true else { continue }
+            if isDue(machine), isPausing(machine, at: now, limits) { pausing.insert(machine.id) }
         }
-        open.sort { Rank($0) < Rank($1) }
-        let next = last[order].flatMap { last in open.firstIndex { Rank($0) > last } } ?? 0
         var mayStart = false
-        for machine in open[next...] + open[..<next] {
+        for member in queue.members(after: last[order]) {
             guard checks > 0 else { return mayStart }
+            let id: VirtualMachineID = member.rank.machine
+            guard !refused.contains(id), !pausing.contains(id), let machine = state.machines[id], isDue(machine) else { continue }
             checks -= 1
             let outlook = state.outlook(ofStarting: machine, planned: planned)
             // After a failed start, the machine of a fenced server goes to the next server at once. It pauses only before a repetition.
             if case .ready(let server) = outlook, machine.awaitedStart?.failures.contains(where: { $0.server == server }) == true,
                 isPausing(machine, at: now, limits)
             {
-                last[order] = Rank(machine)
+                last[order] = member.rank
                 continue
             }
             // A small machine must not overtake a large one that can start.
-            if machine.awaitedStart?.isFailover != true || outlook == .impossible { last[order] = Rank(machine) }
+            if machine.awaitedStart?.isFailover != true || outlook == .impossible { last[order] = member.rank }
             switch outlook {
             case .ready(let server):
                 planned[server, default: 0] += 1

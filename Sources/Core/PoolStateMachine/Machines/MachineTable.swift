@@ -22,6 +22,8 @@ package struct MachineTable: Sendable {
     private var withSavedStates: Set<VirtualMachineID> = []
     /// The machines that wait for an automatic start, and those whose automatic start is under way, by their start order.
     private(set) var awaited: [Int: Set<VirtualMachineID>] = [:]
+    /// Those of them that are off.
+    package private(set) var startQueues: [Int: StartQueue] = [:]
     /// The machines whose automatic start is under way, by server.
     private var starting: [ServerID: Set<VirtualMachineID>] = [:]
     private var disks = DiskIndex()
@@ -102,6 +104,10 @@ package struct MachineTable: Sendable {
         let all = starting[server] ?? []
         let timely = all.filter { machines[$0]?.machine.awaitedStart?.isOverdue == false }.sorted()
         return (timely, timely.count < all.count)
+    }
+    /// Whether a machine passes the test whose automatic start is under way in this start order.
+    package func isStarting(in order: Int, where test: (VirtualMachine) -> Bool) -> Bool {
+        starting.values.joined().contains { id in self[id].map { $0.awaitedOrder == order && test($0) } ?? false }
     }
     /// The machines, running or not, whose access to a disk with this path excludes `disk`, by number.
     package func conflicting(with disk: MachineDisk) -> [VirtualMachineID] { disks.machines(excluding: disk) }
@@ -285,6 +291,7 @@ package struct MachineTable: Sendable {
         let hasSavedState: Bool
         /// The start order, if the pool starts the machine automatically.
         let awaitedOrder: Int?
+        let queued: StartQueue.Member?
         let reserved: MachineRequirements
         /// Including those that are being attached.
         let disks: [MachineDisk]
@@ -297,6 +304,7 @@ package struct MachineTable: Sendable {
             leftovers = machine.leftovers
             hasSavedState = machine.placement == nil && machine.savedState != nil
             awaitedOrder = machine.awaitedOrder
+            queued = StartQueue.Member(machine)
             reserved = machine.reserved
             disks = machine.openDisks
         }
@@ -332,6 +340,7 @@ package struct MachineTable: Sendable {
         if fields.hasSavedState { withSavedStates.insert(machine.id) }
         if let order = fields.awaitedOrder {
             awaited[order, default: []].insert(machine.id)
+            if let member = fields.queued { startQueues[order, default: StartQueue()].add(member) }
             if let server = fields.server { starting[server, default: []].insert(machine.id) }
         }
         disks.add(machine.id, fields.disks)
@@ -358,6 +367,8 @@ package struct MachineTable: Sendable {
         withSavedStates.remove(machine.id)
         if let order = fields.awaitedOrder {
             awaited.remove(machine.id, at: order)
+            if let member = fields.queued { startQueues[order]?.remove(member) }
+            if startQueues[order]?.members.isEmpty == true { startQueues[order] = nil }
             if let server = fields.server { starting.remove(machine.id, at: server) }
         }
         disks.remove(machine.id, fields.disks)
@@ -378,6 +389,7 @@ package struct MachineTable: Sendable {
         if byLeftover != other.byLeftover { return mismatch("byLeftover") }
         if withSavedStates != other.withSavedStates { return mismatch("withSavedStates") }
         if awaited != other.awaited { return mismatch("awaited") }
+        if startQueues != other.startQueues { return mismatch("startQueues") }
         if starting != other.starting { return mismatch("starting") }
         if disks != other.disks { return mismatch("disks") }
         if byAddress != other.byAddress { return mismatch("byAddress") }
