@@ -21,21 +21,24 @@ extension String {
     ///
     /// - Parameter kept: sequences that stay. Each begins with a control character.
     package func replacingControls(keeping kept: [String] = [], by replacement: (Unicode.Scalar) -> String) -> String {
-        guard !utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) else { return self }
         var result: String = ""
-        var rest: Substring.UnicodeScalarView = self[...].unicodeScalars
-        while let scalar: Unicode.Scalar = rest.first {
-            var length: Int = 1
-            if !scalar.isOutputControl {
-                result.unicodeScalars.append(scalar)
-            } else if let sequence: String = kept.first(where: { rest.starts(with: $0.unicodeScalars) }) {
-                result += sequence
-                length = sequence.unicodeScalars.count
+        var copied: Index = startIndex
+        var place: Index = startIndex
+        // A long output has few bytes beside printable ASCII.
+        while let found: Index = utf8[place...].firstIndex(where: { $0 < 0x20 || $0 >= 0x7F }) {
+            let scalar: Unicode.Scalar = unicodeScalars[found]
+            place = unicodeScalars.index(after: found)
+            guard scalar.isOutputControl else { continue }
+            if let sequence: String = kept.first(where: { utf8[found...].starts(with: $0.utf8) }) {
+                place = utf8.index(found, offsetBy: sequence.utf8.count)
             } else {
+                result.unicodeScalars.append(contentsOf: unicodeScalars[copied..<found])
                 result += replacement(scalar)
+                copied = place
             }
-            rest = rest.dropFirst(length)
         }
+        guard copied != startIndex else { return self }
+        result.unicodeScalars.append(contentsOf: unicodeScalars[copied...])
         return result
     }
 

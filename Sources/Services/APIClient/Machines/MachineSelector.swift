@@ -37,16 +37,18 @@ package struct MachineSelector: Hashable, Sendable {
     ///
     /// A request has at most one name and one tag. During an upgrade, a server of release 0.1.0 may answer, and it refuses a second one.
     package func machines(_ client: PoolClient) async throws(ClientError) -> Page<MachineDocument> {
-        var found: [String: MachineDocument] = [:]
-        let patterns: [String?] = names.isEmpty ? [nil] : names
-        for pattern in patterns {
-            for machine in try await list(name: pattern, tag: tags.first, client) { found[machine.name] = machine }
+        // The pool sorts each list, and the documents are large. So only several lists are sorted again.
+        var found: [MachineDocument] = try await list(name: names.first, tag: tags.first, client)
+        for pattern in names.dropFirst() {
+            let known: Set<String> = Set(found.map(\.name))
+            found += try await list(name: pattern, tag: tags.first, client).filter { !known.contains($0.name) }
         }
         for tag in tags.dropFirst() {
             let tagged: Set<String> = Set(try await list(name: nil, tag: tag, client).map(\.name))
-            found = found.filter { tagged.contains($0.key) }
+            found.removeAll { !tagged.contains($0.name) }
         }
-        return Page(found.values.sorted { $0.name < $1.name })
+        if names.count > 1 { found.sort { $0.name < $1.name } }
+        return Page(found)
     }
 
     private func list(name: String?, tag: String?, _ client: PoolClient) async throws(ClientError) -> [MachineDocument] {

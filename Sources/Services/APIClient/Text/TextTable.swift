@@ -71,20 +71,29 @@ package struct TextTable: Hashable, Sendable, StyledText {
         let shown = columns.indices.filter { style.isWide || !columns[$0].isWide }
         let lines = (style.hasHeadings ? [columns.map { Cell($0.heading) }] : []) + rows
         // The widths are calculated without colours, because these take no space.
-        let widths = columns.indices.map { position in lines.map { TextWidth.columns(of: $0[position].text) }.max() ?? 0 }
+        var widths: [Int] = Array(repeating: 0, count: columns.count)
+        for position in shown where isPadded(position, shown) {
+            widths[position] = lines.reduce(0) { max($0, TextWidth.columns(of: $1[position].text)) }
+        }
         return (title.map { style.hasHeadings ? Self.printable($0) + "\n" : "" } ?? "")
             + lines.map { line(of: $0, shown, widths, isColoured: style.isColoured) + "\n" }.joined()
             + (note.map { Self.printable($0) + "\n" } ?? "")
     }
 
+    /// No blanks follow the last column, which can have long sentences.
+    private func isPadded(_ position: Int, _ shown: [Int]) -> Bool { position != shown.last || columns[position].alignment == .right }
+
     private func line(of cells: [Cell], _ shown: [Int], _ widths: [Int], isColoured: Bool) -> String {
         var line = ""
         for position in shown {
             let cell = cells[position]
-            let blanks = String(repeating: " ", count: widths[position] - TextWidth.columns(of: cell.text))
+            let missing: Int = isPadded(position, shown) ? widths[position] - TextWidth.columns(of: cell.text) : 0
+            let blanks = String(repeating: " ", count: missing)
             let text = isColoured && cell.isStatus ? StatusColour.coloured(cell.text) : cell.text
             if position != shown.first { line += Self.gap }
-            line += columns[position].alignment == .left ? text + blanks : blanks + text
+            if columns[position].alignment == .right { line += blanks }
+            line += text
+            if columns[position].alignment == .left { line += blanks }
         }
         while line.last == " " { line.removeLast() }
         return line

@@ -3,7 +3,10 @@ import PoolModel
 /// The width of texts in terminal columns (Unicode Standard Annex 11).
 package enum TextWidth {
     /// Returns the number of columns. An emoji or ideograph has two, a combining mark none, and other characters one.
-    package static func columns(of text: String) -> Int { text.reduce(0) { $0 + columns(of: $1) } }
+    package static func columns(of text: String) -> Int {
+        let isPlain: Bool = text.utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7F }
+        return isPlain ? text.utf8.count : text.reduce(0) { $0 + columns(of: $1) }
+    }
 
     /// Cuts a line to a number of columns. Our own colour sequences have no width, and the colour is reset at the cut.
     static func cut(_ line: String, to limit: Int) -> String {
