@@ -8,10 +8,13 @@ package import PoolStateMachine
 import VMConfigFile
 
 extension MachineDocument {
-    /// - Parameter isComplete: whether to include the vm.cfg and the rules.
-    package init(_ machine: VirtualMachine, _ state: PoolView, isComplete: Bool) {
+    /// - Parameters:
+    ///   - isComplete: whether to include the vm.cfg and the rules.
+    ///   - borrowed: the facts about this machine in this state, if the caller has them.
+    package init(_ machine: VirtualMachine, _ state: PoolView, isComplete: Bool, borrowed: BorrowedFacts? = nil) {
+        let reason: Message? = if let borrowed { borrowed.blockedReason } else { state.blockedReason(toStarting: machine) }
         let sightings = state.sightings(of: machine)
-        let (cause, blocked) = (machine.cause.shown, state.blockedReason(toStarting: machine)?.shown)
+        let (cause, blocked) = (machine.cause.shown, reason?.shown)
         self.init(
             name: machine.name.text, id: machine.id.number, uuid: machine.uuid.description, status: machine.status.rawValue,
             cause: cause.sentence, intent: machine.intent.rawValue,
@@ -59,18 +62,21 @@ extension MachineDocument {
 }
 
 /// All that the short document of a machine takes from other objects. A new fact of that kind belongs here too, or lists show an old value.
-package struct BorrowedNames: Equatable, Sendable {
+package struct BorrowedFacts: Equatable, Sendable {
     /// Stands for the names of the servers.
     private let membersChangedAt: LogIndex
     private let owner: String?
     private let group: GroupName?
+    private let operations: [MachineOperation]
+    private let waitsForDisks: Bool
+    fileprivate let blockedReason: Message?
 
-    /// Nil if the document also shows a trouble that depends on other objects.
+    /// Nil if the machine has an unmanaged domain, or if no other server could take it after a failure.
     package init?(_ machine: VirtualMachine, _ state: PoolView) {
-        guard machine.awaitedStart == nil, state.sightings(of: machine).isEmpty, state.awaitedRepositories(of: machine).isEmpty else {
-            return nil
-        }
-        guard !state.awaitsSpare(machine) else { return nil }
+        guard state.sightings(of: machine).isEmpty, !state.awaitsSpare(machine) else { return nil }
+        operations = state.allowedOperations(of: machine)
+        waitsForDisks = !state.awaitedRepositories(of: machine).isEmpty
+        blockedReason = state.blockedReason(toStarting: machine)
         membersChangedAt = state.membersChangedAt
         owner = state.ownerName(of: machine)
         group = state.groupName(of: machine)

@@ -31,6 +31,8 @@ extension PoolDocument {
         self.init(state, pool)
         let waiting = state.countWaitingForDisks()
         machines.waitingForDisks = waiting == 0 ? nil : waiting
+        let troubled: Int = state.countNeedingAttention()
+        machines.needingAttention = troubled == 0 ? nil : troubled
         openAlerts = state.troubleCount
         alertsChangedAt = state.alertsChangedAt.number
         machinesWithoutBackupPlan = state.machinesWithoutBackupPlan

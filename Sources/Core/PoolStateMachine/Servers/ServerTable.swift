@@ -10,7 +10,7 @@ struct ServerTable: Sendable {
     /// The servers that have an unmanaged domain of a machine, by number.
     private(set) var unmanagedDomainServers: [VirtualMachineID: [ServerID]] = [:]
     /// False only in a copy for readers, while there is no master.
-    private var hasMaster = true
+    private(set) var hasMaster = true
     /// True only in such a copy.
     private(set) var hasUnreportedFreeze = false
 

@@ -27,6 +27,8 @@ package struct PoolView: Sendable {
     package var formatVersion: Int { state.formatVersion }
     package var poolTime: PoolTime { state.poolTime }
     package var appliedIndex: LogIndex { state.appliedIndex }
+    /// Whether the log up to `appliedIndex` alone decides the content. Without a master, a server adds its own observations.
+    package var showsOnlyLog: Bool { state.serverTable.hasMaster }
     package var membersChangedAt: LogIndex { state.membersChangedAt }
     package var overcommitRatio: Int { state.settings.overcommitRatio }
     package var settings: PoolSettings { state.settings }

@@ -204,6 +204,7 @@ package struct MachineCountsDocument: APIObject {
     package var total: Int
     package var byStatus: [String: Int]
     package var waitingForDisks: Int?
+    package var needingAttention: Int?
 
     package static let schema = SchemaNotes(
         "MachineCounts", "The numbers of virtual machines, in total and for each status.",
@@ -213,6 +214,12 @@ package struct MachineCountsDocument: APIObject {
                 "byStatus", .machineStatus,
                 "The number of machines for each status, such as `Running`. A status without machines is absent."),
             Field("waitingForDisks", "The number of `Running` machines whose repository is lost; absent if there is none."),
+            Field(
+                "needingAttention",
+                """
+                The number of machines with the status `Error`, `Unknown` or `Frozen`, or with `blockedReason`, `waitsForDisks` or \
+                `unmanagedDomains`. Absent if there is none.
+                """),
         ])
 
     package init(total: Int, byStatus: [String: Int]) {

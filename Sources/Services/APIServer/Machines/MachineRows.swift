@@ -10,9 +10,17 @@ import Synchronization
 /// A row holds its `StoredMachine`, so each change of the machine makes another one. A version would not do: the reports of ports and the
 /// view without a master change a machine, but not its version.
 final class MachineRows: Sendable {
+    /// A state of the pool as one kind of reader sees it.
+    private struct Sight: Equatable, Sendable {
+        let index: LogIndex
+        let visibility: Visibility
+    }
+
     private struct Row: Sendable {
         let stored: StoredMachine
-        let names: BorrowedNames
+        let facts: BorrowedFacts?
+        /// The sight in which the row was last right. The facts of a waiting or protected machine need a search among all servers.
+        var sight: Sight?
         let json: [UInt8]
     }
 
@@ -32,13 +40,21 @@ final class MachineRows: Sendable {
     ///
     /// - Parameter stored: a machine of `state`.
     func json(of stored: StoredMachine, _ state: PoolView) throws(APIRefusal) -> [UInt8] {
-        let machine = stored.machine
-        let id = machine.id
-        let names = BorrowedNames(machine, state)
-        let known = shelf.withLock { $0.rows[id] }
-        if let known, known.stored === stored, known.names == names { return known.json }
-        let json = try APIJSON.part(MachineDocument(machine, state, isComplete: false))
-        if let names, machine.tags.count <= Self.tagLimit { keep(Row(stored: stored, names: names, json: json), of: id) }
+        let id: VirtualMachineID = stored.machine.id
+        let sight: Sight? = state.showsOnlyLog ? Sight(index: state.appliedIndex, visibility: state.visibility) : nil
+        let known: Row? = shelf.withLock { $0.rows[id] }.flatMap { $0.stored === stored ? $0 : nil }
+        if let known, sight != nil, known.sight == sight { return known.json }
+        let machine: VirtualMachine = stored.machine
+        let facts: BorrowedFacts? = BorrowedFacts(machine, state)
+        if let known, facts != nil, known.facts == facts {
+            shelf.withLock { shelf in
+                // Another reader may have replaced the row meanwhile.
+                if shelf.rows[id]?.json == known.json { shelf.rows[id]?.sight = sight }
+            }
+            return known.json
+        }
+        let json: [UInt8] = try APIJSON.part(MachineDocument(machine, state, isComplete: false, borrowed: facts))
+        if machine.tags.count <= Self.tagLimit { keep(Row(stored: stored, facts: facts, sight: sight, json: json), of: id) }
         return json
     }
 
@@ -53,6 +69,7 @@ final class MachineRows: Sendable {
     private static func size(of row: Row) -> Int {
         let machine = row.stored.machine
         let tags = machine.tags.values.reduce(0) { $0 + $1.utf8.count }
-        return MemoryLayout<VirtualMachine>.size + machine.textBytes + tags + row.json.count
+        // The facts hold the message of a waiting machine, which is about as large as its JSON.
+        return MemoryLayout<VirtualMachine>.size + machine.textBytes + tags + 2 * row.json.count
     }
 }

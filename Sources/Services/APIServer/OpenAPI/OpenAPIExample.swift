@@ -70,7 +70,7 @@ enum OpenAPIExample {
         "AddBackupPlan.all", "AddBackupPlan.machines", "AddBackupPlan.groups", "ChangeBackupPlan.all", "ChangeBackupPlan.addMachines",
         "ChangeBackupPlan.removeMachines", "ChangeBackupPlan.addGroups", "ChangeBackupPlan.removeGroups", "CreateMachine.backupPlan",
         "CreateMachine.tags", "ImportMachine.esxi", "Import.copy", "ESXiProgress.cause",
-        "Alert.acknowledged", "Alert.muted", "Machine.waitsForDisks", "MachineCounts.waitingForDisks",
+        "Alert.acknowledged", "Alert.muted", "Machine.waitsForDisks", "MachineCounts.waitingForDisks", "MachineCounts.needingAttention",
         "Alert.arguments", "Alert.endedAt", "Alert.remedy", "AlertChannel.cause", "AlertChannel.code", "AlertChannel.remedy",
         "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
