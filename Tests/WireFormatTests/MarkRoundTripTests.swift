@@ -13,7 +13,8 @@ import Testing
         let reports = findings.flatMap { finding in
             [nil, Self.mark].map { MarkReport(server: ServerID(6), session: SessionNumber(7), recorded: $0, finding) }
         }
-        for request in reports.map(RepositoryRequest.marked) + [.accept(nil), .accept(.numbered(ServerID(2)))] {
+        let limits: [RepositoryRequest] = [.limitCopies(mebibytesPerSecond: 0), .limitCopies(mebibytesPerSecond: 200)]
+        for request in reports.map(RepositoryRequest.marked) + [.accept(nil), .accept(.numbered(ServerID(2)))] + limits {
             #expect(try WireRepositoryRequest(.numbered(RepositoryID(4)), request).model() == request)
             #expect(PoolCommand.repository(.numbered(RepositoryID(4)), request).minimumFormat == 2)
         }
@@ -24,6 +25,7 @@ import Testing
         let state = try SourceRoundTripTests.lockedState()
         var repository = try #require(state.repositories.values.first)
         repository.mark = Self.mark
+        repository.copyLimit = 200
         repository.strayMachines = [VirtualMachineID(8)]
         var server = try #require(state.activeServers.first)
         server.oldCopies = [nil, PoolTime.zero].map { OldCopy(repository: WireSamples.uuid, writtenAt: $0, foundAt: Self.mark.time) }

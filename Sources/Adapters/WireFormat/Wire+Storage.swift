@@ -107,6 +107,7 @@ extension WireRepositoryRequest {
         case .rename(let name): self.name = name.text
         case .remove: remove = true
         case .overcommit(let percent): overcommitPercent = Int64(percent)
+        case .limitCopies(let limit): copyLimit = Int64(limit)
         case .emptyBin: emptyBin = true
         case .compared(let newer): compared = .with { $0.machines = newer.map(\.number) }
         case .marked(let report): marked = WireMarkReport(report)
@@ -126,6 +127,7 @@ extension WireRepositoryRequest {
         case .name(let name): return .rename(try WireField.repositoryName(name))
         case .remove: return .remove
         case .overcommitPercent(let percent): return .overcommit(percent: Int(clamping: percent))
+        case .copyLimit(let limit): return .limitCopies(mebibytesPerSecond: Int(clamping: limit))
         case .emptyBin: return .emptyBin
         case .compared(let wire): return .compared(newer: wire.machines.map { VirtualMachineID($0) })
         case .marked(let wire): return .marked(try wire.model())

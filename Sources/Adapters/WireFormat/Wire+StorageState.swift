@@ -52,6 +52,7 @@ extension WireRepositoryState {
         if let task = repository.job { job = task.number }
         changedAt = repository.changedAt.number
         overcommitPercent = Int64(repository.overcommitPercent)
+        copyLimit = Int64(repository.copyLimit ?? 0)
         if let index = repository.recoveredAt { recoveredAt = index.number }
         outdatedMachines = repository.outdatedMachines.map(\.number)
         if let known = repository.mark { mark = WireRepositoryMark(known) }
@@ -69,6 +70,7 @@ extension WireRepositoryState {
             id: RepositoryID(id), name: try WireField.repositoryName(name), place: try place.model(), job: hasJob ? TaskID(job) : nil,
             changedAt: LogIndex(changedAt))
         if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
+        if copyLimit > 0, PoolLimits.copyLimits.contains(Int(copyLimit)) { repository.copyLimit = Int(copyLimit) }
         repository.recoveredAt = hasRecoveredAt ? LogIndex(recoveredAt) : nil
         repository.outdatedMachines = outdatedMachines.map { VirtualMachineID($0) }
         if hasMark { repository.mark = try mark.model() }

@@ -98,6 +98,8 @@ package enum PoolLimits {
     /// The values of `Repository.overcommitPercent`.
     package static let overcommitPercents = 100...10_000
     package static let usualOvercommitPercent = 200
+    /// The values of `RepositoryRequest.limitCopies`.
+    package static let copyLimits: ClosedRange<Int> = 0...1_000_000
     /// The parts of one disk claim, and its files.
     package static let claimParts = 64
     /// The settings that a refusal names because only an administrator may choose them.

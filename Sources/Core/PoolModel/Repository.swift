@@ -97,6 +97,8 @@ package struct Repository: Hashable, Sendable {
     package var changedAt: LogIndex
     /// The limit for the sizes of all its volumes together, in percent of its capacity.
     package var overcommitPercent = PoolLimits.usualOvercommitPercent
+    /// The limit for the copies of each server that read or write there, in MiB per second. Nil if there is none.
+    package var copyLimit: Int?
     /// Nil if the operator attaches the storage.
     package var source: StorageSource?
     package var lock: RepositoryLock?

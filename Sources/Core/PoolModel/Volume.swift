@@ -273,6 +273,8 @@ package enum RepositoryRequest: Hashable, Sendable {
     case rename(RepositoryName)
     /// Sets `Repository.overcommitPercent`.
     case overcommit(percent: Int)
+    /// Sets `Repository.copyLimit`. Zero removes it.
+    case limitCopies(mebibytesPerSecond: Int)
     /// Deletes the content of the bin for good.
     case emptyBin
     /// Sets other hosts or credentials. The kind and the path stay.

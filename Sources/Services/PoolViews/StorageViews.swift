@@ -47,6 +47,7 @@ extension RepositoryDocument {
         )
         allocatedMiB = space?.allocated.count
         overcommitPercent = repository.overcommitPercent
+        copyLimitMiBPerSecond = repository.copyLimit
         binMiB = space?.binned.count
         oldCopies = holders.isEmpty ? nil : holders.compactMap { OldCopyDocument(of: repository, on: $0) }
         let strays: [String] = repository.strayMachines.compactMap { state.machine($0)?.name }.sorted().map(\.text)

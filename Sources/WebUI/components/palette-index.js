@@ -116,7 +116,7 @@ export const SOURCES = [
     status: ({ status }) => storageStatus(status),
     commands: [
       { menu: "Deleted disks", also: "bin trash" }, { menu: "Check files" }, { menu: "Rename" }, { menu: "Overcommit limit" },
-      { menu: "Adopt content", role: "administrator" }, { menu: "Remove" },
+      { menu: "Copy limit", also: "speed" }, { menu: "Adopt content", role: "administrator" }, { menu: "Remove" },
     ],
   }),
   source({

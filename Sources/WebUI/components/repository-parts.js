@@ -236,6 +236,28 @@ const OvercommitDialog = ({ repository, onClose }) => html`
   <//>
 `;
 
+/** @param {{ repository: API.Repository, onClose: () => void }} props */
+const CopyLimitDialog = ({ repository, onClose }) => html`
+  <${FormDialog}
+    title=${`Copy limit of ${repository.name}`}
+    action="Save"
+    onClose=${onClose}
+    onSubmit=${(form) =>
+      request("PATCH", `/repositories/${part(repository.name)}`, { body: { copyLimitMiBPerSecond: Number(form.get("limit")) } })
+    }>
+    <${Field}
+      label="Copies of each server, in MiB per second"
+      name="limit"
+      type="number"
+      min="1"
+      max="1000000"
+      value=${repository.copyLimitMiBPerSecond}
+      help="Empty means no limit. Copies slow down by themselves when guests wait for the storage."
+      data-focus
+    />
+  <//>
+`;
+
 /** @param {{ repository: API.Repository, isHidden: boolean }} props */
 export function RepositoryMenu({ repository, isHidden }) {
   const [shown, setShown] = useState(/** @type {[Function] | null} */ (null));
@@ -250,6 +272,7 @@ export function RepositoryMenu({ repository, isHidden }) {
     repository.source !== undefined && ["Connections", "storage", () => setShown([ConnectionsDialog])],
     repository.source !== undefined && mayAct(session, "administrator") && ["Change access", "edit", () => setShown([SourceDialog])],
     repository.kind !== "san" && ["Overcommit limit", "edit", () => setShown([OvercommitDialog])],
+    ["Copy limit", "edit", () => setShown([CopyLimitDialog])],
     mayAct(session, "administrator") && ["Adopt content", "plus", () => setShown([AdoptionDialog])],
     menuItem("remove-repository", () => attempt("remove-repository", [repository.name], remove)),
   ];

@@ -431,9 +431,10 @@ const REPOSITORY_COLUMNS = [
   { id: "name", title: "Name", value: ({ name }) => name, note: ({ source, location }) => source ?? location },
   {
     title: "Status", status: ({ status }) => storageStatus(status),
-    note: ({ connections = [], oldCopies }) => [
+    note: ({ connections = [], oldCopies, copyLimitMiBPerSecond }) => [
       connections.some(isImpaired) && count(connections.filter(isImpaired).length, "faulty connection"),
       oldCopies && `old copy on ${oldCopies.map(({ server }) => server).join(", ")}`,
+      copyLimitMiBPerSecond !== undefined && `copies up to ${copyLimitMiBPerSecond} MiB/s`,
     ],
   },
   {

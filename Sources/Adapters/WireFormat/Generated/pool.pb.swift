@@ -4222,6 +4222,14 @@ nonisolated struct WireRepositoryRequest: Sendable {
     set {request = .accept(newValue)}
   }
 
+  var copyLimit: Int64 {
+    get {
+      if case .copyLimit(let v)? = request {return v}
+      return 0
+    }
+    set {request = .copyLimit(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -4235,6 +4243,7 @@ nonisolated struct WireRepositoryRequest: Sendable {
     case compared(WireNewerDescriptions)
     case marked(WireMarkReport)
     case accept(WireAcceptStorage)
+    case copyLimit(Int64)
 
   }
 
@@ -10946,6 +10955,11 @@ nonisolated struct WireRepositoryState: @unchecked Sendable {
   var strayMachines: [UInt64] {
     get {_storage._strayMachines}
     set {_uniqueStorage()._strayMachines = newValue}
+  }
+
+  var copyLimit: Int64 {
+    get {_storage._copyLimit}
+    set {_uniqueStorage()._copyLimit = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -20329,7 +20343,7 @@ nonisolated extension WireTakeRepositoryLock: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0\u{1}compared\0\u{1}marked\0\u{1}accept\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0\u{1}source\0\u{1}lock\0\u{1}unlock\0\u{1}compared\0\u{1}marked\0\u{1}accept\0\u{3}copy_limit\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -20448,6 +20462,14 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
           self.request = .accept(v)
         }
       }()
+      case 12: try {
+        var v: Int64?
+        try decoder.decodeSingularInt64Field(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .copyLimit(v)
+        }
+      }()
       default: break
       }
     }
@@ -20501,6 +20523,10 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
     case .accept?: try {
       guard case .accept(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
+    case .copyLimit?: try {
+      guard case .copyLimit(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
     }()
     case nil: break
     }
@@ -32299,7 +32325,7 @@ nonisolated extension WireDisksResolved: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0\u{3}recovered_at\0\u{3}outdated_machines\0\u{1}mark\0\u{3}stray_machines\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0\u{1}source\0\u{1}lock\0\u{3}recovered_at\0\u{3}outdated_machines\0\u{1}mark\0\u{3}stray_machines\0\u{3}copy_limit\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -32314,6 +32340,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
     var _outdatedMachines: [UInt64] = []
     var _mark: WireRepositoryMark? = nil
     var _strayMachines: [UInt64] = []
+    var _copyLimit: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -32336,6 +32363,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       _outdatedMachines = source._outdatedMachines
       _mark = source._mark
       _strayMachines = source._strayMachines
+      _copyLimit = source._copyLimit
     }
   }
 
@@ -32366,6 +32394,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
         case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._outdatedMachines) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._mark) }()
         case 12: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._strayMachines) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._copyLimit) }()
         default: break
         }
       }
@@ -32414,6 +32443,9 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._strayMachines.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._strayMachines, fieldNumber: 12)
       }
+      if _storage._copyLimit != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._copyLimit, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -32435,6 +32467,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._outdatedMachines != rhs_storage._outdatedMachines {return false}
         if _storage._mark != rhs_storage._mark {return false}
         if _storage._strayMachines != rhs_storage._strayMachines {return false}
+        if _storage._copyLimit != rhs_storage._copyLimit {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -55,6 +55,8 @@ extension Message {
     package static let repeatForEachMachine = Message(code: "repeat-for-each-machine")
     package static let repositoryBeingAdded = Message(code: "repository-being-added")
     package static let repositoryBeingPrepared = Message(code: "repository-being-prepared")
+    package static let repositoryCopyLimitChanged: Message = Message(code: "repository-copy-limit-changed")
+    package static let repositoryCopyLimitOutOfRange: Message = Message(code: "repository-copy-limit-out-of-range")
     package static let repositoryExists = Message(code: "repository-exists")
     package static let repositoryHasSpaceAgain = Message(code: "repository-has-space-again")
     package static let repositoryIdentityTaken = Message(code: "repository-identity-taken")

@@ -108,6 +108,12 @@ extension PoolStorage {
             store(repository, at: context.index)
             let news = Message.repositoryOvercommitChanged(repository: repository.name, percent: percent)
             context.note(.repository, repository.name.text, .repositoryChanged, news)
+        case .limitCopies(let limit):
+            guard PoolLimits.copyLimits.contains(limit) else { throw Refused(.invalidValue, .repositoryCopyLimitOutOfRange(limit: limit)) }
+            repository.copyLimit = limit == 0 ? nil : limit
+            store(repository, at: context.index)
+            let news: Message = .repositoryCopyLimitChanged(repository: repository.name, limit: limit)
+            context.note(.repository, repository.name.text, .repositoryChanged, news)
         case .emptyBin:
             try requireRoomForJob()
             context.note(.repository, repository.name.text, .repositoryChanged, .binBeingEmptied(repository: repository.name))

@@ -15,6 +15,7 @@ package struct RepositoryDocument: PageElement {
     package var volumeCount: Int
     package var allocatedMiB: Int?
     package var overcommitPercent: Int?
+    package var copyLimitMiBPerSecond: Int?
     package var binMiB: Int?
     package var source: String?
     package var nfsVersion: String?
@@ -48,6 +49,7 @@ package struct RepositoryDocument: PageElement {
             Field("volumeCount", "The number of its volumes that the reader sees."),
             Field("allocatedMiB", "The sizes of all its volumes together. Absent if no server sees the repository, as for `binMiB`."),
             Field("overcommitPercent", .whole(PoolLimits.overcommitPercents), "The limit for `allocatedMiB`, in percent of the capacity."),
+            Field("copyLimitMiBPerSecond", "The limit for the copies of each server there. Absent if there is none."),
             Field("binMiB", "The space that deleted volumes still take."),
             Field("source", "The address of storage that the agents connect. Only for readers who see the whole pool."),
             Field("nfsVersion", "The version of NFS for new mounts of `source`."),
@@ -109,6 +111,7 @@ package struct CreateRepositoryRequest: APIObject {
 package struct ChangeRepositoryRequest: APIObject {
     package var name: String?
     package var overcommitPercent: Int?
+    package var copyLimitMiBPerSecond: Int?
     package var source: StorageSourceRequest?
 
     package static let schema = SchemaNotes(
@@ -119,6 +122,9 @@ package struct ChangeRepositoryRequest: APIObject {
             Field(
                 "overcommitPercent", .whole(PoolLimits.overcommitPercents),
                 "The limit for the sizes of all volumes together, in percent of the capacity."),
+            Field(
+                "copyLimitMiBPerSecond", .whole(PoolLimits.copyLimits),
+                "The limit for the copies, imports, exports and uploads of each server there. 0 removes it."),
         ])
 
     package init(name: String? = nil, overcommitPercent: Int? = nil) {

@@ -136,6 +136,10 @@ enum StorageWords {
         """,
         .repositoryBeingPrepared:
             "Repository \"{repository}\" is being prepared. => Wait until it is ready[: `ovm task watch {task}`].{@task-watch {task}}",
+        .repositoryCopyLimitChanged: """
+        The copies in repository "{repository}" now have {limit?a limit of {limit} MiB/s on each server|no limit}.
+        """,
+        .repositoryCopyLimitOutOfRange: "The limit of {limit} MiB/s is not possible. => Choose 1 to 1000000, or 0 for no limit.",
         .repositoryExists: """
         There is already a repository named "{repository}". => Choose another name, or look at that repository[: `ovm storage show \
         {repository}`].{@storage-show {repository}}

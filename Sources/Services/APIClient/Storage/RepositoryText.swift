@@ -37,6 +37,7 @@ package enum RepositoryText {
         list.add("allocated", allocation(of: repository).map { "\(amount(repository.allocatedMiB)) (\($0) of the size\(limit))" })
         list.add("bin", repository.binMiB.flatMap { $0 > 0 ? amount($0) : nil })
         list.add("clones", repository.canClone.map { $0 ? "ready at once, without a copy" : "full copies" })
+        list.add("copy limit", repository.copyLimitMiBPerSecond.map { "\($0) MiB/s on each server" })
         list.add("servers", repository.servers.isEmpty ? "no server sees it" : repository.servers.joined(separator: ", "))
         for copy in repository.oldCopies ?? [] { list.add("old copy on \(copy.server)", lastWrite(to: copy)) }
         list.add("ran on a copy", repository.strayMachines?.joined(separator: ", "))

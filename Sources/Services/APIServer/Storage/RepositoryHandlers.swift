@@ -121,9 +121,13 @@ struct RepositoryHandlers: Handlers {
         if let percent = wanted.overcommitPercent {
             try RequestValues.check(percent, "overcommit limit", PoolLimits.overcommitPercents, unit: "%")
         }
+        if let limit: Int = wanted.copyLimitMiBPerSecond {
+            try RequestValues.check(limit, "copy limit", PoolLimits.copyLimits, unit: "MiB/s")
+        }
         var changes: [RepositoryRequest] = []
         if let given = wanted.source { changes.append(.source(try await newSource(given, for: request))) }
         if let percent = wanted.overcommitPercent { changes.append(.overcommit(percent: percent)) }
+        if let limit: Int = wanted.copyLimitMiBPerSecond { changes.append(.limitCopies(mebibytesPerSecond: limit)) }
         if let name { changes.append(.rename(name)) }
         var written: Written?
         for (number, change) in changes.enumerated() {

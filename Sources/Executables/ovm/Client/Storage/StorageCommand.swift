@@ -200,14 +200,17 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Set the overcommit limit, the hosts or the credentials of a repository.",
+            commandName: "set", abstract: "Set the limits, the hosts or the credentials of a repository.",
             discussion: """
                 A disk takes space only for written data. So the disks together may be larger than the repository, by default twice as \
                 large. If the guests then fill their disks, they get errors. With 100, the disks always fit.
 
+                Copies slow down by themselves when guests wait for the storage. A copy limit also applies to the running ones.
+
                 Each server tries new hosts or credentials first. Storage with a user needs its secret for each such change.
 
                   ovm storage set OVS --overcommit 400
+                  ovm storage set OVS --copy-limit 200
                   ovm storage set vms --key-file new.key
                   ovm storage set lun1 --iscsi 10.0.1.5,10.0.2.5
                 """)
@@ -217,11 +220,13 @@ struct StorageCommand: AsyncParsableCommand {
         @Argument(help: "The repository's name.", completion: .repositoryNames) var name: String
         @Option(help: ArgumentHelp("The limit for the sizes of all disks, in percent of the capacity: 100 to 10000.", valueName: "percent"))
         var overcommit: Int?
+        @Option(help: ArgumentHelp("The limit for the copies of each server, in MiB per second. 0 removes it.", valueName: "rate"))
+        var copyLimit: Int?
         @Option(help: "The new address of the same storage.") var address: String?
         @OptionGroup var access: StorageSourceOptions
 
         func validate() throws {
-            guard overcommit != nil || address != nil || !access.isEmpty else {
+            guard overcommit != nil || copyLimit != nil || address != nil || !access.isEmpty else {
                 throw ValidationError("Name a change, for example with --overcommit or --password-file.")
             }
         }
@@ -229,16 +234,21 @@ struct StorageCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason, limits: .awaitingStorage) { client, console in
                 var request = ChangeRepositoryRequest(overcommitPercent: overcommit)
+                request.copyLimitMiBPerSecond = copyLimit
                 var sentences: [String] = []
                 if address != nil || !access.isEmpty {
                     guard let known = try await client.repository(name).source else {
-                        throw ClientError.badRequest(cause: "Repository \"\(name)\" has no address. Only --overcommit applies to it.")
+                        throw ClientError.badRequest(cause: "Repository \"\(name)\" has no address. Only its limits can change.")
                     }
                     request.source = try access.request(for: address ?? known)
                     sentences.append("New connections to repository \"\(name)\" use the new values.")
                 }
                 if let overcommit {
                     sentences.append("The disks in repository \"\(name)\" may now have \(overcommit) % of its capacity together.")
+                }
+                if let copyLimit {
+                    let limit: String = copyLimit == 0 ? "no limit" : "a limit of \(copyLimit) MiB/s on each server"
+                    sentences.append("The copies in repository \"\(name)\" now have \(limit).")
                 }
                 try console.confirm(try await client.changeRepository(name, request), sentences.joined(separator: " "))
             }
