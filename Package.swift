@@ -146,7 +146,9 @@ let adapters: [Target] = [
         mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "DiskImages", "CLinuxFiles", "SystemBasics"]),
     module(
         "DiskImages", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "VMConfigFile", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),
+        mayImport: [
+            "AgentPorts", "PoolModel", "VMConfigFile", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics", "CZlib",
+        ]),
     module(
         "XenAdapter", layer: "Adapters",
         mayImport: [

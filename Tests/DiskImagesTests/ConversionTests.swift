@@ -6,6 +6,20 @@ import Testing
 
 @testable import DiskImages
 
+/// Asks for the same pause at each call, and counts the written bytes.
+private final class FixedPace: WritePace {
+    let written = Atomic(0)
+    private let time: Duration
+
+    init(_ time: Duration) { self.time = time }
+
+    func pause(afterReading read: Int, writing count: Int, to file: WrittenFile, hold: () -> Void) throws(VolumeError) -> Duration {
+        hold()
+        written.add(count, ordering: .relaxed)
+        return time
+    }
+}
+
 @Suite("Conversion of disk images")
 struct ConversionTests {
     private let workshop: Workshop
@@ -37,7 +51,7 @@ struct ConversionTests {
         limits.sliceMebibytes = mebibytes
         let reported = Mutex<[Int]>([])
 
-        try await DiskImageTool(limits: limits).convert(member, of: image, to: workshop.path("draft")) { value in
+        try await DiskImageTool(limits: limits).convert(member, of: image, to: workshop.path("draft"), pace: FixedPace(.zero)) { value in
             reported.withLock { $0.append(value) }
         }
 
@@ -55,7 +69,7 @@ struct ConversionTests {
         #expect(text?.hasPrefix("The conversion of the disk image made no progress for 0 s.") == true)
     }
 
-    @Test("a conversion obeys the limit for its writes: at one byte a second, it does not advance")
+    @Test("a conversion obeys its pace: during a long pause, it does not advance")
     func obeysLimit() async throws {
         _ = try workshop.makeDisk()
         // No file system can share the blocks of a compressed image.
@@ -66,10 +80,34 @@ struct ConversionTests {
         let (impatient, draft) = (DiskImageTool(limits: limits), workshop.path("draft"))
 
         let text = await refusal { () throws(VolumeError) in
-            try await impatient.convert(member, of: image, to: draft, bytesPerSecond: 1) { _ in }
+            try await impatient.convert(member, of: image, to: draft, pace: FixedPace(.seconds(3_600))) { _ in }
         }
 
         #expect(text?.contains("made no progress") == true, "\(text ?? "converted")")
+    }
+
+    @Test("the brake stops the program of a sandbox, lets it go on, and counts its writes")
+    func brakes() {
+        let pace = FixedPace(.milliseconds(1))
+        let brake = ProgramBrake(pace, draft: WrittenFile(descriptor: -1, path: "draft"))
+        let job = Sandbox.Job(program: "/usr/bin/yes", package: "coreutils", arguments: [], source: nil)
+        let end = ContinuousClock.now + .seconds(60)
+        var wasStopped = false
+        var bytesAfterStop = 0
+
+        #expect(throws: StopSign.cancelled) {
+            try Sandbox().run(
+                job, brake: brake,
+                check: { () throws(VolumeError) in
+                    let status = brake.program.flatMap { FileHandle(forReadingAtPath: "/proc/\($0)/stat")?.readDataToEndOfFile() }
+                    if String(decoding: status ?? Data(), as: UTF8.self).contains("(yes) T") { wasStopped = true }
+                    // More than a pipe can hold.
+                    if bytesAfterStop > 2 << 20 || .now > end { throw StopSign.cancelled }
+                }, onOutput: { if wasStopped { bytesAfterStop += $0.count } })
+        }
+
+        let counted = pace.written.load(ordering: .relaxed)
+        #expect(wasStopped && bytesAfterStop > 2 << 20 && counted > 0)
     }
 
     @Test("a cancelled conversion leaves no draft")

@@ -101,7 +101,7 @@ struct DownloadTests {
         let result = await scene.perform(.download(scene.volume("iso/one.iso"), kind: .iso, url: url, nil), attempt(5))
 
         #expect(result.cause == nil)
-        withExtendedLifetime(server) { #expect(scene.storage.pace.pause(before: 1, at: start) >= .seconds(1)) }
+        withExtendedLifetime(server) { #expect((scene.storage.copies.limit?.pause(before: 1, at: start) ?? .zero) >= .seconds(1)) }
     }
 
     @Test("a file with another digest gets no name")
@@ -164,7 +164,7 @@ struct CopyPaceTests {
         stop.set()
 
         #expect(throws: StorageStop.cancelled) {
-            try DiskCopy(source: files[0], target: files[1], pace: CopyPace(bytesPerSecond: 1), watch: WorkWatch(stop) { _ in }).run()
+            try DiskCopy(source: files[0], target: files[1], lane: freeLane(), watch: WorkWatch(stop) { _ in }).run()
         }
         #expect(read(folder.path + "/new") == "")
     }

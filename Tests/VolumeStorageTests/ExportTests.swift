@@ -82,6 +82,46 @@ struct ExportTests {
         #expect(contents.members.map(\.size) == disks.map(\.size))
     }
 
+    @Test("a disk with several tables, written zeros and a short last sector keeps its bytes", arguments: [ExportFormat.qcow2, .ova])
+    func writesScatteredDisks(_ format: ExportFormat) async throws {
+        try shell("rm 0.copy && head -c 6M /dev/zero > 0.copy")
+        for kibibytes in [1_088, 32_700, 524_200, 3_000_004] {
+            try shell("head -c 300K /dev/urandom | dd of=0.copy bs=1K seek=\(kibibytes) conv=notrunc")
+        }
+        try shell("printf end >> 0.copy")
+
+        try await export(format, [disks[0]])
+
+        let image = format == .ova ? "web-disk1.vmdk" : "file"
+        if format == .ova { try shell("tar -xf file && sha256sum --check --strict web.mf") }
+        try shell("qemu-img check \(image) && qemu-img compare -f raw 0.copy \(image)")
+        #expect(status(scene.path("exports/\(image)")).st_size < 3 << 20)
+    }
+
+    @Test("a disk without data gives a sound image", arguments: [ExportFormat.qcow2, .ova])
+    func writesEmptyDisks(_ format: ExportFormat) async throws {
+        try shell("rm 0.copy && truncate -s 9M 0.copy")
+
+        try await export(format, [disks[0]])
+
+        let image = format == .ova ? "web-disk1.vmdk" : "file"
+        if format == .ova { try shell("tar -xf file") }
+        try shell("qemu-img check \(image) && qemu-img compare -f raw 0.copy \(image)")
+    }
+
+    @Test("the counts of references of a qcow2 image fill one block, and go on in the next", arguments: 32_760...32_761)
+    func countsReferences(clusters: Int) throws {
+        var layout = QCOW2Layout(diskBytes: 2 << 30)
+        for cluster in 0..<clusters { layout.add(cluster: cluster) }
+        var tables = Data()
+
+        layout.writeTables { tables.append(contentsOf: $0) }
+
+        try tables.write(to: URL(filePath: scene.path("exports/large")))
+        try shell("truncate -s +\(clusters << 16) large && qemu-img check -f qcow2 large")
+        #expect(try shell("qemu-img check -f qcow2 large").contains("\(clusters)/32768 "))
+    }
+
     @Test("tar reads the length of an image of more than 8 GiB")
     func writesLargeLengths() throws {
         guard case .export(_, _, let recipe) = try operation(.ova, []) else {

@@ -1,4 +1,5 @@
 import AgentPorts
+import DiskImages
 import Foundation
 import Glibc
 import PoolModel
@@ -44,14 +45,7 @@ struct PretendedImages: ImageWork {
     func length(of member: PackageMember, in path: String) async throws(VolumeError) -> Int64 { member.size.bytes(holding: member.length) }
 
     func convert(
-        _ member: PackageMember, of path: String, to draft: String, through scratch: String?, bytesPerSecond: Int64,
-        progress: @escaping @Sendable (Int) -> Void
-    ) async throws(VolumeError) {
-        try await converting(draft)
-    }
-
-    func export(
-        _ disk: ExportSource, at path: String, as format: PackageMember.Format, to draft: String, bytesPerSecond: Int64,
+        _ member: PackageMember, of path: String, to draft: String, through scratch: String?, pace: (any WritePace)?,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
         try await converting(draft)
@@ -109,6 +103,9 @@ func label(_ number: UInt64) -> VolumeLabel {
     guard let name = VolumeName("web") else { preconditionFailure("the name is valid") }
     return VolumeLabel(identity: UniqueIdentifier(high: 7, low: number), name: name, kind: .disk)
 }
+
+/// The lane of a copy that touches no repository.
+func freeLane() -> CopyLane { Scene.storage().lane(of: TaskID(1), from: nil, to: nil) }
 
 func attempt(_ job: UInt64, _ number: Int = 1) -> StorageAttempt { StorageAttempt(job: TaskID(job), number: number) }
 

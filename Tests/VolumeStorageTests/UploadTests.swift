@@ -64,7 +64,7 @@ struct UploadTests {
         _ = try await send("0123456789", at: 0, scene)
         _ = await task.value
 
-        #expect(scene.storage.pace.pause(before: 1, at: start) >= .seconds(10))
+        #expect((scene.storage.copies.limit?.pause(before: 1, at: start) ?? .zero) >= .seconds(10))
     }
 
     @Test("a part at another place is refused with the right one, and too many bytes are refused")
@@ -109,7 +109,7 @@ struct UploadTests {
         let file = OpenFile(descriptor: open("\(folder.path)/draft", O_RDWR | O_CREAT, 0o600), path: "draft")
         let refusal = StorageStop.system("write draft to the disk", EIO)
         let watch = WorkWatch(StopSign(), progress: { _ in })
-        let upload = Upload(file, received: 0, total: 4, stride: 2, watch) { (_) throws(StorageStop) in throw refusal }
+        let upload = Upload(file, received: 0, total: 4, stride: 2, freeLane(), watch) { (_) throws(StorageStop) in throw refusal }
 
         #expect(try upload.append(Array("01".utf8), at: 0) == 2)
 

@@ -51,10 +51,10 @@ package struct DiskImageTool: Sendable {
     /// - Parameters:
     ///   - draft: a file that does not exist yet, or a block device that reads as zeros. After a failure, the file is gone.
     ///   - scratch: the same for an unpacked copy of the image, if `member.needsScratch`. The file is gone afterwards.
-    ///   - bytesPerSecond: the limit for writes to the draft. No disk reaches the default.
+    ///   - pace: nil lets the conversion run freely, and leaves its pages to Linux.
     ///   - progress: called at most once a second, with the finished part from 0 to 1,000.
     package func convert(
-        _ member: PackageMember, of path: String, to draft: String, through scratch: String? = nil, bytesPerSecond: Int64 = 1 << 40,
+        _ member: PackageMember, of path: String, to draft: String, through scratch: String? = nil, pace: (any WritePace)? = nil,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
         try await threads.run { (stop) throws(VolumeError) in
@@ -68,18 +68,16 @@ package struct DiskImageTool: Sendable {
                 guard let scratch else { preconditionFailure("a packed image needs a place for its copy") }
                 let copy = try DraftFile(scratch, bytes: (member.length + 511) / 512 * 512)
                 defer { withExtendedLifetime(copy) {} }
-                try unpack(image, to: copy, bytesPerSecond, stop) { progress($0 / 2) }
+                try unpack(image, to: copy, pace, stop) { progress($0 / 2) }
                 let unpacked = try ForeignBytes(try OpenImage(scratch, name: member.name), name: member.name)
                     .part(at: 0, length: member.length, name: member.name)
                 let found = try look(at: member, unpacked, in: scratch, stop)
                 guard found.size <= member.size else { throw image.isIncomplete }
-                try ImageConversion(found, of: scratch, to: target, bytesPerSecond: bytesPerSecond, limits) { progress(500 + $0 / 2) }
-                    .run(in: sandbox, stop)
+                try ImageConversion(found, of: scratch, to: target, pace: pace, limits) { progress(500 + $0 / 2) }.run(in: sandbox, stop)
             } else if member.isPacked || member.isCD {
-                try unpack(image, to: target, bytesPerSecond, stop, progress)
+                try unpack(image, to: target, pace, stop, progress)
             } else if member.length > 0, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {
-                try ImageConversion(member, of: path, to: target, bytesPerSecond: bytesPerSecond, limits, report: progress)
-                    .run(in: sandbox, stop)
+                try ImageConversion(member, of: path, to: target, pace: pace, limits, report: progress).run(in: sandbox, stop)
             }
             target.keep()
         }
@@ -107,41 +105,15 @@ package struct DiskImageTool: Sendable {
     }
 
     private func unpack(
-        _ image: ForeignBytes, to draft: DraftFile, _ bytesPerSecond: Int64, _ stop: StopSign, _ progress: (Int) -> Void
+        _ image: ForeignBytes, to draft: DraftFile, _ pace: (any WritePace)?, _ stop: StopSign, _ progress: (Int) -> Void
     ) throws(VolumeError) {
-        let start = ContinuousClock.now
-        var reported = start
-        try draft.fill(from: image) { (offset, written) throws(VolumeError) in
-            repeat {
-                try stop.check()
-            } while start + .seconds(Double(written) / Double(bytesPerSecond)) > .now + .milliseconds(10) && poll(nil, 0, 10) <= 0
+        var reported = ContinuousClock.now
+        try draft.fill(from: image) { (offset, read, written) throws(VolumeError) in
+            let pause: Duration = try pace?.pause(afterReading: read, writing: written, to: draft.written, hold: {}) ?? .zero
+            try stop.wait(for: pause) { () throws(VolumeError) in }
             guard ContinuousClock.now > reported + .seconds(1) else { return }
             reported = .now
-            draft.beginWriting()
             progress(Int(Double(offset) / Double(image.length) * 1_000))
-        }
-    }
-
-    /// Converts a raw disk to an image for other hypervisors: qcow2, or the compressed VMDK of OVA files. The caller syncs the draft.
-    ///
-    /// - Parameters:
-    ///   - draft: a file that does not exist yet. After a failure, it is gone.
-    ///   - progress: called at most a hundred times, with the finished part from 0 to 1,000.
-    package func export(
-        _ disk: ExportSource, at path: String, as format: PackageMember.Format, to draft: String, bytesPerSecond: Int64,
-        progress: @escaping @Sendable (Int) -> Void
-    ) async throws(VolumeError) {
-        try await threads.run { (stop) throws(VolumeError) in
-            let target = try DraftFile(draft, bytes: 0)
-            var conversion = ConversionProgress(timeout: limits.timeout(forDiskOf: disk.size.count), report: progress)
-            try sandbox.run(
-                .export(path, as: format, to: draft, bytesPerSecond: bytesPerSecond),
-                check: { () throws(VolumeError) in
-                    try stop.check()
-                    try conversion.check()
-                    target.beginWriting()
-                }, onOutput: { conversion.read($0) })
-            target.keep()
         }
     }
 
@@ -190,7 +162,7 @@ package struct DiskImageTool: Sendable {
         let start = try DraftFile("\(folder.path)/start", bytes: Int64(PartitionTable.bytes))
         defer { withExtendedLifetime((start, folder)) { _ = unlink(start.path) } }
         let slice = ImageConversion.Slice(length: Int64(PartitionTable.bytes))
-        var job = Sandbox.Job.convert(slice, of: member, in: path, to: start.path, bytesPerSecond: 1 << 30)
+        var job = Sandbox.Job.convert(slice, of: member, in: path, to: start.path)
         job.draftBytes = PartitionTable.bytes
         _ = try output(of: job, member, stop)
         return try PartitionTable.firmware(of: ForeignBytes(try OpenImage(start.path, name: member.name), name: member.name))

@@ -10,8 +10,6 @@ package struct ChildProgram {
         package let errors: String
     }
 
-    /// The time between two calls of `check`, in milliseconds.
-    private static let pause: Int32 = 100
     private static let errorLimit = 4_096
     /// LVM would write a warning for each open file of the agent.
     private static let environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "LVM_SUPPRESS_FD_WARNINGS=1"]
@@ -21,6 +19,8 @@ package struct ChildProgram {
     package static let secondInputPath = "/dev/fd/3"
 
     package let path: String
+    /// The longest time between two calls of `check`, in milliseconds.
+    package var pause: Int32 = 100
     private let arguments: [String]
     private let kill: @Sendable (Int32) -> Void
 
@@ -36,10 +36,11 @@ package struct ChildProgram {
     ///   - secondInput: another such text of at most `inputLimit` bytes, for a program that needs its standard input for data.
     ///   - check: called about ten times a second. If it throws, the program is killed.
     ///   - onOutput: receives the standard output in parts.
+    ///   - onStart: gets the number of the process. No other process has that number until the last `check`.
     /// - Returns: the end of the program, or the value of `errno` if it was not started.
     package func run<Stop: Error>(
         input: [UInt8] = [], secondInput: [UInt8]? = nil, check: () throws(Stop) -> Void,
-        onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void
+        onOutput: (UnsafeRawBufferPointer) throws(Stop) -> Void, onStart: (Int32) -> Void = { _ in }
     ) throws(Stop) -> Result<End, SystemFailure> {
         precondition(secondInput?.count ?? 0 <= Self.inputLimit, "the second input of \(path) was too long")
         var second: [Int32] = [-1, -1]
@@ -63,6 +64,7 @@ package struct ChildProgram {
         case .success(let started): process = started
         case .failure(let failure): return .failure(failure)
         }
+        onStart(process)
         for descriptor in [output[1], errors[1]] { close(descriptor) }
         (output[1], errors[1]) = (-1, -1)
         do throws(Stop) {
@@ -97,7 +99,7 @@ package struct ChildProgram {
         var input = input
         while open[0].fd >= 0 || open[1].fd >= 0 {
             try check()
-            guard poll(&open, nfds_t(open.count), Self.pause) > 0 else { continue }
+            guard poll(&open, nfds_t(open.count), pause) > 0 else { continue }
             if open[2].revents != 0 {
                 input = input.dropFirst(max(0, input.withUnsafeBytes { write(source, $0.baseAddress, $0.count) }))
                 if input.isEmpty {

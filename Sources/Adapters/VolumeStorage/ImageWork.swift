@@ -1,5 +1,5 @@
 package import AgentPorts
-import DiskImages
+package import DiskImages
 package import PoolModel
 
 /// The work on disk images that came from outside. It has a module of its own, because such images are hostile.
@@ -18,15 +18,8 @@ package protocol ImageWork: Sendable {
     /// - Parameters:
     ///   - draft: a file that does not exist yet, or a block device that reads as zeros.
     ///   - scratch: the same for an unpacked copy of the image, if it needs one.
-    ///   - bytesPerSecond: the limit for writes to the draft.
     func convert(
-        _ member: PackageMember, of path: String, to draft: String, through scratch: String?, bytesPerSecond: Int64,
-        progress: @escaping @Sendable (Int) -> Void
-    ) async throws(VolumeError)
-
-    /// Converts a raw disk to qcow2 or VMDK, in a file that does not exist yet.
-    func export(
-        _ disk: ExportSource, at path: String, as format: PackageMember.Format, to draft: String, bytesPerSecond: Int64,
+        _ member: PackageMember, of path: String, to draft: String, through scratch: String?, pace: (any WritePace)?,
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError)
 }

@@ -33,6 +33,10 @@ enum StorageStop: Error, Hashable, Sendable {
         .other("The pool did not make \(path) for this disk, so it does not change the file. Check the repository (`ovm storage check`).")
     }
 
+    static func shrunk(_ path: String) -> StorageStop {
+        .other("\(path) became shorter during the copy. Try again when the file is not in use.")
+    }
+
     static let notInBin = StorageStop.other("The bin does not have this disk any more. Check the bin (`ovm disk ls --deleted`).")
 
     /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.

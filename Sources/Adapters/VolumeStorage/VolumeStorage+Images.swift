@@ -27,9 +27,8 @@ extension VolumeStorage {
             var failure: StorageStop?
             do throws(StorageStop) {
                 try await whileSpaceLasts(work.engine) { () throws(VolumeError) in
-                    try await self.images.convert(
-                        member, of: path, to: draft, through: scratch, bytesPerSecond: self.settings.copyBytesPerSecond,
-                        progress: work.progress)
+                    let way: CopyLane = self.lane(of: work.attempt.job, from: package.repository, to: work.volume.repository)
+                    try await self.images.convert(member, of: path, to: draft, through: scratch, pace: way, progress: work.progress)
                 }
             } catch { failure = error }
             if scratch != nil { await discard(work, draftOf: copy) }

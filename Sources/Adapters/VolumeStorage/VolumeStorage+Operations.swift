@@ -20,11 +20,13 @@ extension VolumeStorage {
         let held = await holdDevices(of: operation)
         defer { active.release(held) }
         defer { lookPace.endRests() }
-        do throws(StorageStop) { return .done(try await carryOut(operation, attempt, progress)) } catch {
-            switch error {
-            case .cancelled: return .cancelled
-            case .failed(let failure) where failure.blamesBackup: return .failed(cause: .backupUnreadable(cause: failure.message))
-            case .failed(let failure): return .failed(cause: .foreign(failure.message))
+        return await copies.accompany(attempt.job) { () -> StorageOperationResult in
+            do throws(StorageStop) { return .done(try await carryOut(operation, attempt, progress)) } catch {
+                switch error {
+                case .cancelled: return .cancelled
+                case .failed(let failure) where failure.blamesBackup: return .failed(cause: .backupUnreadable(cause: failure.message))
+                case .failed(let failure): return .failed(cause: .foreign(failure.message))
+                }
             }
         }
     }
@@ -58,7 +60,8 @@ extension VolumeStorage {
             }
         case .snapshot(let clones, let machine):
             let snapshot = Snapshot(
-                clones.map { ($0, engine(for: $0.place.repository)) }, as: attempt, moments: moments, pace: pace, progress: progress)
+                clones.map { ($0, engine(for: $0.place.repository)) }, as: attempt, moments: moments,
+                lane: { self.lane(of: attempt.job, from: $0.original.repository, to: $0.place.repository) }, progress: progress)
             return try await threads.run { (stop) throws(StorageStop) in
                 for original in clones.map(\.original) {
                     try self.engine(for: original.repository).requireSound(original, of: self.pool)
@@ -66,13 +69,15 @@ extension VolumeStorage {
                 return try snapshot.take(freezing: machine, stop)
             }
         case .keepMemory(let place, let savedState):
-            let copy = MemoryCopy(work(place), savedState: settings.savedStatePath(savedState), pace: pace)
+            let way: CopyLane = lane(of: attempt.job, from: nil, to: place.repository)
+            let copy = MemoryCopy(work(place), savedState: settings.savedStatePath(savedState), lane: way)
             return try await make(work(place), size: .zero) { () throws(StorageStop) in
                 try await threads.run(copy.keep)
                 return nil
             }
         case .restoreMemory(let place, let savedState):
-            let copy = MemoryCopy(work(place), savedState: settings.savedStatePath(savedState), pace: pace)
+            let way: CopyLane = lane(of: attempt.job, from: place.repository, to: nil)
+            let copy = MemoryCopy(work(place), savedState: settings.savedStatePath(savedState), lane: way)
             try await threads.run { (stop) throws(StorageStop) in try copy.restore(of: self.pool, stop) }
             return StorageFindings()
         case .move(let operation): return try await LocalMove(storage: self, attempt: attempt, progress: progress).perform(operation)
@@ -184,7 +189,8 @@ extension VolumeStorage {
     func copy(
         _ work: Work, _ original: VolumePlace, in repository: RepositoryPlace, _ size: Mebibytes
     ) async throws(StorageStop) -> StorageFindings {
-        let (source, pace) = (engine(for: original.repository), pace)
+        let source = engine(for: original.repository)
+        let way: CopyLane = lane(of: work.attempt.job, from: original.repository, to: repository)
         let sibling = original.repository == repository ? original.file : nil
         // A simulated device of Ceph is a file whose time is always the present second (QEMU, block/export/fuse.c).
         let showsWritesByTime: Bool = original.repository.kind != .ceph
@@ -206,7 +212,7 @@ extension VolumeStorage {
                 // The pool may have expected a clone, or may not know the writer.
                 let resting: RestingDisk? = showsWritesByTime ? try RestingDisk(original) : nil
                 let writes = DeviceWrites.watching(original, system: self.settings.system)
-                try DiskCopy(source: original, target: draft.file, pace: pace, watch: watch).run()
+                try DiskCopy(source: original, target: draft.file, lane: way, watch: watch).run()
                 try resting?.confirm()
                 try writes?.requireNone()
             }

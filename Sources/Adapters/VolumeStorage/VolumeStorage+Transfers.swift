@@ -15,10 +15,7 @@ extension VolumeStorage {
                 .unknownUpload, "The server is not expecting an upload for task \(job). Look at the task (`ovm task show \(job)`).")
         }
         do throws(StorageStop) {
-            return try await threads.run { (stop) throws(StorageStop) in
-                try stop.pause(for: self.pace.pause(before: bytes.count, at: WorkWatch.now()))
-                return try upload.append(bytes, at: offset)
-            }
+            return try await threads.run { (_) throws(StorageStop) in try upload.append(bytes, at: offset) }
         } catch { throw error.failure }
     }
 
@@ -27,7 +24,9 @@ extension VolumeStorage {
         let start = try await threads.run { (_) throws(StorageStop) in try engine.resumeUpload(work.volume, as: work.attempt) }
         guard case .open(let file, let received) = start else { return try await finished(work, start, kind) }
         let watch = WorkWatch(StopSign(), progress: work.progress) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
-        let upload = Upload(file, received: received, total: total, stride: settings.uploadStride, watch) { (bytes) throws(StorageStop) in
+        let way: CopyLane = lane(of: work.attempt.job, from: nil, to: work.volume.repository, keepsCache: true)
+        let upload = Upload(file, received: received, total: total, stride: settings.uploadStride, way, watch) {
+            (bytes) throws(StorageStop) in
             try engine.recordReceived(bytes, of: work.file, as: work.attempt)
         }
         do throws(StorageStop) {
@@ -80,7 +79,8 @@ extension VolumeStorage {
             let (file, found) = try await threads.run { (stop) throws(StorageStop) in
                 let draft = try engine.makeDraft(work.file, as: work.attempt, bytes: 0, sharing: nil)
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
-                return (draft.file, try FileDownload(url: url, settings: settings, pace: self.pace, watch: watch).run(into: draft.file))
+                let way: CopyLane = self.lane(of: work.attempt.job, from: nil, to: work.volume.repository, keepsCache: true)
+                return (draft.file, try FileDownload(url: url, settings: settings, lane: way, watch: watch).run(into: draft.file))
             }
             return try await complete(work, file, kind, found, expected: digest)
         } catch {

@@ -1,6 +1,5 @@
 package import AgentPorts
 package import PoolModel
-package import ServerEnvironment
 import Synchronization
 import SystemBasics
 
@@ -40,8 +39,7 @@ package final class VolumeStorage: VolumePort {
     let images: any ImageWork
     let backups: (any BackupStorePort)?
     let threads = StorageThreads()
-    let pace: CopyPace
-    let ledger: CopyLedger = CopyLedger()
+    let copies: CopyControl
     let soundPackages = SoundPackages()
     let memory = Mutex(Memory())
     let lookPace = LookPace()
@@ -65,7 +63,7 @@ package final class VolumeStorage: VolumePort {
         self.pool = pool
         self.images = images
         self.settings = settings
-        pace = CopyPace(bytesPerSecond: settings.copyBytesPerSecond)
+        copies = CopyControl(settings)
         guests = settings.dmsetup.map { GuestDevices(dmsetup: $0, system: settings.system) }
         moments = Moments(settings, guests: guests)
         let san = SANDriver(pool: pool, settings: settings, locks: locks)
@@ -103,9 +101,6 @@ package final class VolumeStorage: VolumePort {
             }
         } while await Cadence.wait(.seconds(5))
     }
-
-    /// The bytes of each running copy, import, export, upload, backup and restore, by job and repository. The call waits for no storage.
-    package func copyTraffic() -> [CopyTraffic] { ledger.traffic }
 
     // MARK: Looking
 

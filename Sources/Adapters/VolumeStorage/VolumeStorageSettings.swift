@@ -5,8 +5,8 @@ import ServerEnvironment
 
 /// The limits of the storage's engines, and the programs that they use.
 package struct VolumeStorageSettings: Sendable {
-    /// The limit for all copies, uploads and downloads of this server together, and for each import. Running machines use the same disks.
-    package var copyBytesPerSecond: Int64 = 100 << 20
+    /// The limit for all copies, uploads and downloads of this server together. Nil if there is none.
+    package var copyBytesPerSecond: Int64?
     /// Blocks for the time in which a living server writes several beats, or a mark.
     package var waitForBeats: @Sendable () -> Void = { sleep(5) }
     /// The time that a deleted volume stays in the bin.
@@ -79,7 +79,7 @@ package struct VolumeStorageSettings: Sendable {
 }
 
 extension PoolTime {
-    fileprivate static func ofSystem() -> PoolTime {
+    static func ofSystem() -> PoolTime {
         var time: timespec = timespec()
         clock_gettime(CLOCK_REALTIME, &time)
         return PoolTime(ofFile: Int64(time.tv_sec), milliseconds: Int64(time.tv_nsec) / 1_000_000)

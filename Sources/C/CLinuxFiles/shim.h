@@ -48,6 +48,10 @@ static inline int64_t ovm_next_hole(int descriptor, int64_t offset) { return lse
 static inline int ovm_begin_write(int descriptor, int64_t offset, int64_t length) {
     return (int)syscall(SYS_sync_file_range, descriptor, offset, length, 2u /* SYNC_FILE_RANGE_WRITE */);
 }
+/* Waits for the pages of a file that are on their way, and then begins to write the changed ones. */
+static inline int ovm_continue_write(int descriptor) {
+    return (int)syscall(SYS_sync_file_range, descriptor, (int64_t)0, (int64_t)0, 3u /* WAIT_BEFORE | WRITE */);
+}
 /* Writes changed pages, and waits until the disk has them. */
 static inline int ovm_finish_write(int descriptor, int64_t offset, int64_t length) {
     return (int)syscall(SYS_sync_file_range, descriptor, offset, length, 7u /* WAIT_BEFORE | WRITE | WAIT_AFTER */);

@@ -34,6 +34,8 @@ package struct CaptureRequest: Hashable, Sendable {
     package var recorded: [Disk] = []
     /// The released folders and the repositories. A `path` in one of them must lead to a regular file in the same one.
     package var allowedDiskPaths: [String] = []
+    /// The job for which the bytes that are read count.
+    package var job: TaskID?
 
     package init(disks: [Disk], isRunning: Bool, freezing: UniqueIdentifier? = nil, tracksChanges: Bool = false) {
         self.disks = disks

@@ -174,6 +174,7 @@ struct BackupWorker: Sendable {
         var request = CaptureRequest(
             disks: disks.map(\.disk), isRunning: isRunning, freezing: freezes && isRunning ? machine.uuid : nil, tracksChanges: true)
         request.allowedDiskPaths = allowedDiskPaths
+        request.job = operation.job
         let recorded = try await RecordedChanges(of: machine, disks, at: operation.target.name, writes, newestState)
         request.recorded = disks.filter { recorded.places[$0.device] != nil }.map(\.disk)
         let capture = try await captures.capture(request)
@@ -208,7 +209,9 @@ struct BackupWorker: Sendable {
         labels["group"] = state.volumes[id]?.group?.description
         labels["repository"] = disk.repository.text
         let subject = BackupSubject(kind: .disk, identifier: disk.place.label.identity, name: disk.place.label.name.text, labels: labels)
-        let capture = try await captures.capture(CaptureRequest(disks: [.volume(disk.place)], isRunning: false))
+        var request: CaptureRequest = CaptureRequest(disks: [.volume(disk.place)], isRunning: false)
+        request.job = operation.job
+        let capture = try await captures.capture(request)
         let images = capture.images.map { BackupImage(name: "disk", captured: attested($0, of: .volume(disk.place))) }
         let receipt = try await send(
             BackupContent(subject: subject, time: clock.now().wall, files: [:], disks: images), of: capture, after: listed)

@@ -7,7 +7,7 @@ import Synchronization
 final class DraftFile: Sendable {
     let path: String
     private let bytes: Int64
-    /// Negative for a block device.
+    private let isDevice: Bool
     private let descriptor: Int32
     private let isKept = Atomic(false)
 
@@ -17,8 +17,10 @@ final class DraftFile: Sendable {
     init(_ path: String, bytes: Int64) throws(VolumeError) {
         self.path = path
         self.bytes = bytes
-        guard !Sandbox.isDevice(path) else {
-            descriptor = -1
+        isDevice = Sandbox.isDevice(path)
+        guard !isDevice else {
+            descriptor = open(path, O_RDONLY | O_CLOEXEC)
+            guard descriptor >= 0 else { throw .system("open \(path)", errno) }
             return
         }
         descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
@@ -29,7 +31,7 @@ final class DraftFile: Sendable {
     deinit {
         guard descriptor >= 0 else { return }
         close(descriptor)
-        if !isKept.load(ordering: .sequentiallyConsistent) { unlink(path) }
+        if !isDevice, !isKept.load(ordering: .sequentiallyConsistent) { unlink(path) }
     }
 
     /// Makes the file one hole of the full size.
@@ -41,7 +43,7 @@ final class DraftFile: Sendable {
 
     /// Whether the file system may let this file share blocks with the image. The test shares nothing: it begins at the image's end.
     func mayShareBlocks(of image: OpenImage) -> Bool {
-        guard descriptor >= 0 else { return false }
+        guard !isDevice else { return false }
         // NFS answers EINVAL if the image ends within a block.
         return ovm_clone_range(descriptor, 0, image.descriptor, image.length, 0) == 0 || errno == EINVAL
     }
@@ -51,25 +53,20 @@ final class DraftFile: Sendable {
         ovm_clone_range(descriptor, extent.diskOffset, image.descriptor, extent.fileOffset, extent.length) == 0
     }
 
-    /// Lets the disk write what the program has written so far. Otherwise Linux would collect gigabytes, and then write them at once while
-    /// the machines wait. Nobody needs the written pages soon, so they do not push out those of others.
-    func beginWriting() {
-        guard descriptor >= 0 else { return }
-        _ = ovm_begin_write(descriptor, 0, 0)
-        _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
-    }
+    var written: WrittenFile { WrittenFile(descriptor: descriptor, path: path) }
 
     /// Writes bytes that no program can read where they are. Zeros stay holes.
     ///
-    /// - Parameter step: called after each mebibyte, with the offset and with the number of bytes that were written in all.
-    func fill(from content: ForeignBytes, step: (Int64, Int64) throws(VolumeError) -> Void) throws(VolumeError) {
+    /// - Parameter step: called after each mebibyte, with the offset, and with the numbers of its bytes and of the written ones.
+    func fill(from content: ForeignBytes, step: (Int64, Int, Int) throws(VolumeError) -> Void) throws(VolumeError) {
         let file = open(path, O_WRONLY | O_CLOEXEC)
         guard file >= 0 else { throw .system("open \(path)", errno) }
         defer { close(file) }
         let zeros = [UInt8](repeating: 0, count: 64 << 10)
-        var (offset, written): (Int64, Int64) = (0, 0)
+        var offset: Int64 = 0
         while let range = content.data(from: offset) {
             let piece = try content.bytes(at: range.lowerBound, count: min(range.count, 1 << 20))
+            var written: Int = 0
             for start in stride(from: 0, to: piece.count, by: zeros.count) {
                 var rest = piece[start...].prefix(zeros.count)
                 guard rest.withUnsafeBufferPointer({ $0.baseAddress.map { memcmp($0, zeros, rest.count) } }) != 0 else { continue }
@@ -78,11 +75,11 @@ final class DraftFile: Sendable {
                     let count = rest.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, place) }
                     guard count > 0 || errno == EINTR else { throw .system("write \(path)", errno) }
                     rest = rest.dropFirst(max(0, count))
-                    written += Int64(max(0, count))
+                    written += max(0, count)
                 }
             }
             offset = range.lowerBound + Int64(piece.count)
-            try step(offset, written)
+            try step(offset, piece.count, written)
         }
     }
 

@@ -24,29 +24,27 @@ final class ImageConversion: Sendable {
     /// The data of a disk is often at its beginning. With more slices than programs, both programs still get work.
     private static let mostSlices = 16
 
-    /// One program decompresses about half as much. Below this limit a second one would gain nothing, and halve the limit of the first.
-    private static let bytesPerSecondForTwo: Int64 = 256 << 20
-
     private let slices: [Slice]
     private let job: @Sendable (Slice) -> Sandbox.Job
     private let draft: DraftFile
+    private let pace: (any WritePace)?
     private let timeout: Duration
     private let report: @Sendable (Int) -> Void
     private let state = Mutex(State())
 
     /// - Parameters:
-    ///   - bytesPerSecond: the limit for the writes of all programs together.
+    ///   - pace: for the writes of all programs together.
     ///   - report: called at most once a second, with the finished part from 0 to 1,000.
     init(
-        _ member: PackageMember, of path: String, to draft: DraftFile, bytesPerSecond: Int64, _ limits: ImageLimits,
+        _ member: PackageMember, of path: String, to draft: DraftFile, pace: (any WritePace)?, _ limits: ImageLimits,
         report: @escaping @Sendable (Int) -> Void
     ) {
-        let isForTwo = member.format == .vmdk && bytesPerSecond >= Self.bytesPerSecondForTwo
-        let count = isForTwo ? min(max(1, member.size.count / limits.sliceMebibytes), Self.mostSlices) : 1
+        let count = member.format == .vmdk ? min(max(1, member.size.count / limits.sliceMebibytes), Self.mostSlices) : 1
         let length = Int64(member.size.count / count) << 20
         slices = (0..<count).map { Slice(offset: Int64($0) * length, length: $0 == count - 1 ? nil : length) }
-        job = { .convert($0, of: member, in: path, to: draft.path, bytesPerSecond: count > 1 ? bytesPerSecond / 2 : bytesPerSecond) }
+        job = { .convert($0, of: member, in: path, to: draft.path) }
         self.draft = draft
+        self.pace = pace
         timeout = limits.timeout(forDiskOf: member.size.count)
         self.report = report
     }
@@ -72,13 +70,15 @@ final class ImageConversion: Sendable {
         do throws(VolumeError) {
             while let number = beginSlice() {
                 var progress = ConversionProgress(timeout: timeout) { self.advance(number, to: $0) }
+                // The other program may have used up the pace.
+                let pause: Duration = try pace?.pause(afterReading: 0, writing: 0, to: draft.written, hold: {}) ?? .zero
+                try stop.wait(for: pause) { () throws(VolumeError) in try progress.check() }
                 try sandbox.run(
-                    job(slices[number]),
+                    job(slices[number]), brake: pace.map { ProgramBrake($0, draft: draft.written) },
                     check: { () throws(VolumeError) in
                         try stop.check()
                         try checkFailure()
                         try progress.check()
-                        draft.beginWriting()
                     }, onOutput: { progress.read($0) })
                 advance(number, to: 1_000)
             }

@@ -1,4 +1,5 @@
 import AgentPorts
+import Glibc
 import ServerEnvironment
 import Synchronization
 
@@ -45,4 +46,17 @@ final class StopSign: Sendable {
     func set() { isSet.store(true, ordering: .relaxed) }
     var isOff: Bool { !isSet.load(ordering: .relaxed) }
     func check() throws(VolumeError) { guard isOff else { throw Self.cancelled } }
+
+    /// Blocks this thread for a time, or until the sign is set.
+    ///
+    /// - Parameter other: another reason to end the wait.
+    func wait(for time: Duration, checking other: () throws(VolumeError) -> Void) throws(VolumeError) {
+        let end: ContinuousClock.Instant = .now + time
+        try check()
+        while ContinuousClock.now < end {
+            poll(nil, 0, 5)
+            try check()
+            try other()
+        }
+    }
 }

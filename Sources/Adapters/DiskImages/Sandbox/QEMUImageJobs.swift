@@ -18,28 +18,16 @@ extension Sandbox.Job {
     }
 
     /// `qemu-img convert` for one slice of an image's disk. The draft has its size already, and reads as zeros.
-    static func convert(
-        _ slice: ImageConversion.Slice, of member: PackageMember, in path: String, to draft: String, bytesPerSecond: Int64
-    ) -> Sandbox.Job {
+    static func convert(_ slice: ImageConversion.Slice, of member: PackageMember, in path: String, to draft: String) -> Sandbox.Job {
         let window = "\"driver\":\"raw\",\"offset\":\(slice.offset)," + (slice.length.map { "\"size\":\($0)," } ?? "")
         // Another program may write another slice at the same time.
         let target = "{\"driver\":\"\(driver(of: draft))\",\"locking\":\"off\",\"filename\":\"\(Sandbox.draft)\"}"
         return Sandbox.Job(
             program: qemuImage, package: "qemu-utils",
             arguments: [
-                "convert", "-p", "-n", "--target-is-zero", "-r", "\(bytesPerSecond)", "-O", "raw",
+                "convert", "-p", "-n", "--target-is-zero", "-O", "raw",
                 "json:{\(window)\"file\":\(image(of: member, in: path))}", "json:{\(window)\"file\":\(target)}",
             ], source: path, draft: draft)
-    }
-
-    /// `qemu-img convert` from a raw disk to a new image. The guest has written the disk, so QEMU must not guess its format.
-    static func export(_ path: String, as format: PackageMember.Format, to draft: String, bytesPerSecond: Int64) -> Sandbox.Job {
-        let options = format == .vmdk ? ["-o", "subformat=streamOptimized,adapter_type=lsilogic"] : []
-        let source = "json:{\"driver\":\"raw\",\"file\":{\"driver\":\"\(driver(of: path))\",\"filename\":\"\(Sandbox.source)\"}}"
-        return Sandbox.Job(
-            program: qemuImage, package: "qemu-utils",
-            arguments: ["convert", "-p", "-r", "\(bytesPerSecond)", "-O", format.rawValue] + options + [source, Sandbox.draft],
-            source: path, draft: draft, isSourceForeign: false)
     }
 
     private static func driver(of path: String) -> String { Sandbox.isDevice(path) ? "host_device" : "file" }

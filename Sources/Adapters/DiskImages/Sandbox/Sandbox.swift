@@ -20,8 +20,6 @@ struct Sandbox: Sendable {
         var draft: String?
         /// The size that the draft cannot exceed. The server's temporary folder is small.
         var draftBytes: Int?
-        /// Whether a client has sent the source. An error of the program is then probably about that file.
-        var isSourceForeign = true
     }
 
     static let source = "/source"
@@ -40,12 +38,20 @@ struct Sandbox: Sendable {
     ///   - check: see `ChildProgram.run`.
     ///   - onOutput: receives the standard output in parts.
     func run(
-        _ job: Job, check: () throws(VolumeError) -> Void, onOutput: (UnsafeRawBufferPointer) throws(VolumeError) -> Void
+        _ job: Job, brake: ProgramBrake? = nil, check: () throws(VolumeError) -> Void,
+        onOutput: (UnsafeRawBufferPointer) throws(VolumeError) -> Void
     ) throws(VolumeError) {
         try Self.requirePrograms(of: job)
         let words = Self.command(for: job)
-        let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()), kill: SandboxEnd.kill)
-        switch try child.run(input: CallFilter.bytes, check: check, onOutput: onOutput) {
+        var child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()), kill: SandboxEnd.kill)
+        if brake != nil { child.pause = ProgramBrake.period }
+        let result: Result<ChildProgram.End, SystemFailure> = try child.run(
+            input: CallFilter.bytes,
+            check: { () throws(VolumeError) in
+                try check()
+                try brake?.apply()
+            }, onOutput: onOutput, onStart: { brake?.attach(to: $0) })
+        switch result {
         case .success(let end): try Self.check(end, of: job)
         case .failure(let failure):
             guard failure.code != ENOENT else {
@@ -126,7 +132,7 @@ struct Sandbox: Sendable {
         // QEMU names its whole address of the file before the reason.
         let text = line.firstRange(of: "}': ").map { line[$0.upperBound...] } ?? line.trimmingPrefix("\(name): ")
         // A message of bubblewrap is about the server, not about the file.
-        guard name == "qemu-img", job.isSourceForeign, !end.errors.isEmpty, !line.hasPrefix("bwrap: ") else {
+        guard name == "qemu-img", !end.errors.isEmpty, !line.hasPrefix("bwrap: ") else {
             throw VolumeError(
                 .other,
                 """

@@ -15,10 +15,14 @@ package enum SandboxEnd {
         Glibc.kill(process, SIGSTOP)
         let deadline: ContinuousClock.Instant = ContinuousClock.now + stopTime
         while !hasStopped(process), ContinuousClock.now < deadline { poll(nil, 0, 1) }
-        let children: String = SystemFile.text("/proc/\(process)/task/\(process)/children") ?? ""
         // The child is the first process of its namespace, so the kernel ends all others with it.
-        for child in children.split(whereSeparator: \.isWhitespace).compactMap({ Int32($0) }) { Glibc.kill(child, SIGKILL) }
+        for child in children(of: process) { Glibc.kill(child, SIGKILL) }
         Glibc.kill(process, SIGKILL)
+    }
+
+    static func children(of process: Int32) -> [Int32] {
+        let numbers: String = SystemFile.text("/proc/\(process)/task/\(process)/children") ?? ""
+        return numbers.split(whereSeparator: \.isWhitespace).compactMap { Int32($0) }
     }
 
     /// The state follows the name of the program, which is in parentheses (proc_pid_stat(5)).

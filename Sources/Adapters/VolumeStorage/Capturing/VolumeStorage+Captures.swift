@@ -17,7 +17,12 @@ extension VolumeStorage: CapturePort {
                 var disks: [CapturedDisk] = []
                 for (disk, image) in zip(request.disks, moment.images) {
                     let isRecorded = request.recorded.contains(disk)
-                    disks.append(try CapturedDisk(image, comparing: request.tracksChanges && !isRecorded, isRecorded: isRecorded, stop))
+                    var account: CopyLedger.Entry?
+                    if let job: TaskID = request.job, case .volume(let place) = disk {
+                        account = CopyLedger.Entry(of: job, in: place.repository.identity, self.copies.ledger)
+                    }
+                    let isCompared: Bool = request.tracksChanges && !isRecorded
+                    disks.append(try CapturedDisk(image, comparing: isCompared, isRecorded: isRecorded, account, stop))
                 }
                 return CapturedMoment(disks: disks, isFrozen: moment.isFrozen, threads: self.threads)
             }
@@ -68,11 +73,13 @@ private final class CapturedDisk: CapturedImage {
     private let image: StillImage
     private let isCompared: Bool
     private let isRecorded: Bool
+    private let account: CopyLedger.Entry?
     /// Nil after the end, because an open device cannot be removed.
     private let file: Mutex<OpenFile?>
 
-    init(_ image: StillImage, comparing: Bool, isRecorded: Bool, _ stop: StopSign) throws(StorageStop) {
+    init(_ image: StillImage, comparing: Bool, isRecorded: Bool, _ account: CopyLedger.Entry?, _ stop: StopSign) throws(StorageStop) {
         let disk = try image.still()
+        self.account = account
         self.image = image
         isCompared = comparing
         self.isRecorded = isRecorded
@@ -100,6 +107,7 @@ private final class CapturedDisk: CapturedImage {
             _ = posix_fadvise(file.descriptor, off_t(offset), off_t(rest), POSIX_FADV_WILLNEED)
             let count = try file.read(into: buffer, at: offset)
             guard count == Int(max(0, min(Int64(buffer.count), bytes - offset))) else { throw .system("read \(path)", EIO) }
+            account?.add(read: count)
             return count
         } catch {
             try confirm()

@@ -3,14 +3,12 @@ import Glibc
 
 /// Copies the content of a file or block device to a draft that reads as zeros. Holes stay holes.
 struct DiskCopy {
-    /// The number of bytes between two looks at the pace and the stop sign.
-    private static let piece = 8 << 20
     /// The units in which zeros are left out. Thin pools and file systems give space in units of about this size.
     private static let unit = 64 << 10
 
     let source: OpenFile
     let target: OpenFile
-    let pace: CopyPace
+    let lane: CopyLane
     let watch: WorkWatch
     /// A file that has data wherever the source has data, for a source that does not know its holes.
     var layout: OpenFile?
@@ -22,34 +20,18 @@ struct DiskCopy {
         let length = try source.length()
         var offset: Int64 = 0
         var isWithinKernel = true
-        while let data = try nextData(from: offset, before: length) {
+        while let data = try (layout ?? source).nextData(from: offset, before: length) {
             offset = data.lowerBound
             while offset < data.upperBound {
-                let count = Int(min(Int64(Self.piece), data.upperBound - offset))
-                try watch.stop.pause(for: pace.pause(before: count, at: WorkWatch.now()))
-                if isWithinKernel { isWithinKernel = try copyWithinKernel(at: offset, count) }
-                if !isWithinKernel { try copyByHand(at: offset, count) }
-                writeBack(offset, count)
+                let count = Int(min(Int64(lane.pieceBytes), data.upperBound - offset))
+                try lane.step(reading: count, to: target, watch.stop) { () throws(StorageStop) in
+                    if isWithinKernel { isWithinKernel = try copyWithinKernel(at: offset, count) }
+                    return isWithinKernel ? count : try copyByHand(at: offset, count)
+                }
                 offset += Int64(count)
                 try watch.advance(to: offset, of: length)
             }
         }
-    }
-
-    /// Returns the next part with data, or nil at the end of the file.
-    private func nextData(from offset: Int64, before length: Int64) throws(StorageStop) -> Range<Int64>? {
-        guard offset < length else { return nil }
-        let data = ovm_next_data((layout ?? source).descriptor, offset)
-        if data < 0 {
-            let code = errno
-            if code == ENXIO { return nil }
-            // Block devices and some file systems do not know their holes.
-            guard code == EINVAL || code == EOPNOTSUPP else { throw .system("read \(source.path)", code) }
-            return offset..<length
-        }
-        let hole = ovm_next_hole((layout ?? source).descriptor, data)
-        let end = hole < 0 ? length : min(hole, length)
-        return data < end ? data..<end : nil
     }
 
     /// Lets the kernel or the file server copy.
@@ -74,11 +56,13 @@ struct DiskCopy {
         return true
     }
 
-    private func copyByHand(at offset: Int64, _ count: Int) throws(StorageStop) {
+    /// Returns the number of bytes that it has written.
+    private func copyByHand(at offset: Int64, _ count: Int) throws(StorageStop) -> Int {
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: count, alignment: 4_096)
         defer { buffer.deallocate() }
         let read = try source.read(into: buffer, at: offset)
-        guard read == count else { throw .other("\(source.path) became shorter during the copy. Try again when the file is not in use.") }
+        guard read == count else { throw .shrunk(source.path) }
+        var written: Int = 0
         var begin = 0
         while begin < count {
             // Neighbours are written together, because each direct write waits for the storage.
@@ -87,8 +71,10 @@ struct DiskCopy {
                 end = min(end + Self.unit, count)
             }
             try target.write(UnsafeRawBufferPointer(rebasing: buffer[begin..<end]), at: offset + Int64(begin))
+            written += end - begin
             begin = end + Self.unit
         }
+        return written
     }
 
     /// Compares the buffer with itself, one byte further. That is as fast as memcmp(3).
@@ -96,14 +82,22 @@ struct DiskCopy {
         guard let start = bytes.baseAddress, bytes[0] == 0 else { return bytes.isEmpty }
         return memcmp(start, start + 1, bytes.count - 1) == 0
     }
+}
 
-    /// Writes the copied part to the disk in the background, and waits for the one before it. Otherwise Linux would collect gigabytes, and
-    /// then write them at once while the machines wait. Nobody needs these pages soon, so they do not push out those of others.
-    private func writeBack(_ offset: Int64, _ count: Int) {
-        _ = ovm_begin_write(target.descriptor, offset, Int64(count))
-        let former = max(0, offset - Int64(Self.piece))
-        guard former < offset else { return }
-        _ = ovm_finish_write(target.descriptor, former, offset - former)
-        _ = posix_fadvise(target.descriptor, off_t(former), off_t(offset - former), POSIX_FADV_DONTNEED)
+extension OpenFile {
+    /// Returns the next part with data, or nil at the end of the file.
+    func nextData(from offset: Int64, before length: Int64) throws(StorageStop) -> Range<Int64>? {
+        guard offset < length else { return nil }
+        let data = ovm_next_data(descriptor, offset)
+        if data < 0 {
+            let code = errno
+            if code == ENXIO { return nil }
+            // Block devices and some file systems do not know their holes.
+            guard code == EINVAL || code == EOPNOTSUPP else { throw .system("read \(path)", code) }
+            return offset..<length
+        }
+        let hole = ovm_next_hole(descriptor, data)
+        let end = hole < 0 ? length : min(hole, length)
+        return data < end ? data..<end : nil
     }
 }

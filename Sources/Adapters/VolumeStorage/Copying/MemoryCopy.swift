@@ -8,15 +8,15 @@ struct MemoryCopy: Sendable {
     private let work: VolumeStorage.Work
     private let folder: String
     private let name: String
-    private let pace: CopyPace
+    private let lane: CopyLane
 
     /// - Parameter path: the file of the saved state.
-    init(_ work: VolumeStorage.Work, savedState path: String, pace: CopyPace) {
+    init(_ work: VolumeStorage.Work, savedState path: String, lane: CopyLane) {
         let slash = path.lastIndex(of: "/") ?? path.startIndex
         self.work = work
         folder = String(path[..<slash])
         name = String(path[slash...].dropFirst())
-        self.pace = pace
+        self.lane = lane
     }
 
     /// Fills the draft of the volume.
@@ -27,7 +27,7 @@ struct MemoryCopy: Sendable {
         try work.engine.requireSpace(for: source.status().allocatedBytes)
         let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: source.length(), sharing: nil)
         let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
-        try DiskCopy(source: source, target: draft.file, pace: pace, watch: watch).run()
+        try DiskCopy(source: source, target: draft.file, lane: lane, watch: watch).run()
     }
 
     /// Writes the saved state. It gets its name when it is complete. A thin pool has added zeros at the end, which Xen does not read.
@@ -49,7 +49,7 @@ struct MemoryCopy: Sendable {
             let target = try folder.make(draft)
             try target.setLength(source.length())
             let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try requireSpace(0) }
-            try DiskCopy(source: source, target: target, pace: pace, watch: watch).run()
+            try DiskCopy(source: source, target: target, lane: lane, watch: watch).run()
             try target.sync()
             try stop.check()
             try folder.move(draft, to: name)

@@ -9,18 +9,18 @@ struct Snapshot: Sendable {
     private let clones: [Part]
     private let attempt: StorageAttempt
     private let moments: Moments
-    private let pace: CopyPace
+    private let lane: @Sendable (VolumeClone) -> CopyLane
     private let progress: @Sendable (Int) -> Void
 
     /// - Parameter clones: at least one.
     init(
-        _ clones: [(VolumeClone, any StorageEngine)], as attempt: StorageAttempt, moments: Moments, pace: CopyPace,
-        progress: @escaping @Sendable (Int) -> Void
+        _ clones: [(VolumeClone, any StorageEngine)], as attempt: StorageAttempt, moments: Moments,
+        lane: @escaping @Sendable (VolumeClone) -> CopyLane, progress: @escaping @Sendable (Int) -> Void
     ) {
         self.clones = clones
         self.attempt = attempt
         self.moments = moments
-        self.pace = pace
+        self.lane = lane
         self.progress = progress
     }
 
@@ -85,7 +85,7 @@ struct Snapshot: Sendable {
         let draft = try engine.makeDraft(clone.place.file, as: attempt, bytes: clone.size.bytes(holding: source.length()), sharing: nil)
         let watch = WorkWatch(stop, progress: progress) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
         let result = Result { () throws(StorageStop) in
-            try DiskCopy(source: source, target: draft.file, pace: pace, watch: watch, layout: disk.layout).run()
+            try DiskCopy(source: source, target: draft.file, lane: lane(clone), watch: watch, layout: disk.layout).run()
         }
         try stop.check()
         // An image that is lost also explains why it could not be read.

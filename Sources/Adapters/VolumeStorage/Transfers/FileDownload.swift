@@ -8,13 +8,12 @@ import PoolModel
 struct FileDownload {
     private static let mostRedirects = 5
     private static let mostAddresses = 4
-    private static let shortestPause: Duration = .milliseconds(20)
     /// The exit status of curl if it cannot connect, and if it would have to follow a redirect.
     private static let (notConnected, redirected) = (Int32(7), Int32(47))
 
     let url: String
     let settings: VolumeStorageSettings
-    let pace: CopyPace
+    let lane: CopyLane
     let watch: WorkWatch
 
     /// Writes the file into a draft.
@@ -55,10 +54,10 @@ struct FileDownload {
             let program = ChildProgram(path: settings.curl, arguments: Self.arguments(time: settings.downloadTime))
             let end = try program.run(input: Self.configuration(url, address), within: settings.downloadTime, watch.stop) {
                 (part) throws(StorageStop) in
-                // The parts are small. A pause for each one would take longer than its bytes allow.
-                let pause = pace.pause(before: part.count, at: WorkWatch.now())
-                if pause > Self.shortestPause { try watch.stop.pause(for: pause) }
-                try draft.write(part, at: offset)
+                try lane.step(to: draft, watch.stop) { () throws(StorageStop) in
+                    try draft.write(part, at: offset)
+                    return part.count
+                }
                 hasher.add(part)
                 offset += Int64(part.count)
                 try watch.advance(to: offset, of: 0)

@@ -18,6 +18,7 @@ final class Upload: Sendable {
 
     let total: Int64
     private let stride: Int64
+    private let lane: CopyLane
     private let watch: WorkWatch
     /// The number of bytes that have arrived. It has its own lock, because a disk may block the writer for a long time.
     private let position: Mutex<(received: Int64, latest: MonotonicInstant)>
@@ -28,11 +29,12 @@ final class Upload: Sendable {
     ///   - stride: after so many bytes, the disk gets them, and the number is recorded.
     ///   - record: remembers the number of bytes that the disk has.
     init(
-        _ file: OpenFile, received: Int64, total: Int64, stride: Int64, _ watch: WorkWatch,
+        _ file: OpenFile, received: Int64, total: Int64, stride: Int64, _ lane: CopyLane, _ watch: WorkWatch,
         record: @escaping @Sendable (Int64) throws(StorageStop) -> Void
     ) {
         self.total = total
         self.stride = stride
+        self.lane = lane
         self.watch = watch
         position = Mutex((received, WorkWatch.now()))
         let digest = received == 0 ? ArrivingDigest() : nil
@@ -77,7 +79,10 @@ final class Upload: Sendable {
     }
 
     private func store(_ bytes: [UInt8], at offset: Int64, _ writer: inout Writer) throws(StorageStop) {
-        try writer.file.appendWithHoles(bytes, at: offset)
+        let file: OpenFile = writer.file
+        try lane.write(bytes, to: file, watch.stop) { (part, start) throws(StorageStop) in
+            try file.appendWithHoles(part, at: offset + start)
+        }
         writer.digest?.add(bytes)
         let received = offset + Int64(bytes.count)
         if received - writer.recorded >= stride {

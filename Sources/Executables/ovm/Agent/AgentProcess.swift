@@ -169,6 +169,10 @@ struct AgentProcess {
             configuration, storage, stored, hypervisor, network, renewal, secrets, volumes, backups, writes, checks, power, loops.next())
         await backups.connect(to: loop)
         await locks.connect(to: loop)
+        volumes.paceCopies { [server = storageSettings.server] in
+            guard case .value(let state, _) = await loop.read(.stale, { state, _ in state }) else { return [] }
+            return state.copyRules(on: server)
+        }
         networks?.hypervisor.connect(to: loop)
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(

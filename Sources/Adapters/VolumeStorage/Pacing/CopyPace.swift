@@ -1,9 +1,9 @@
 import PoolModel
 import Synchronization
 
-/// Limits the speed of all copies, uploads and downloads of this server together.
+/// An operator's limit for the speed of several copies together.
 final class CopyPace: Sendable {
-    private let bytesPerSecond: Int64
+    let bytesPerSecond: Int64
     /// The time at which all copied bytes are paid for.
     private let paid = Mutex(MonotonicInstant.zero)
 
