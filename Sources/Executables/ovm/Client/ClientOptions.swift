@@ -6,41 +6,50 @@ import FoundationEssentials
 extension OutputForm: ExpressibleByArgument {}
 extension ColourChoice: ExpressibleByArgument {}
 
-/// The options of all commands that send requests to the pool.
-struct ClientOptions: ParsableArguments {
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "The pool file, which contains the server addresses and your access token.",
-            discussion: "By default, ovm looks for $OVM_POOL, then ~/.config/ovm/pool.json, then /var/lib/ovm/pool.json.",
-            valueName: "file"),
-        completion: .file(extensions: ["json"]))
-    var pool: String?
+// These three groups do not contain each other. In a debug build, each level of groups makes the parser's own checks five times slower.
 
-    @OptionGroup var answer: AnswerOptions
+/// The options of all commands that print a document.
+struct AnswerOptions: ParsableArguments, AnswerChoosing {
+    @Option(name: .shortAndLong, help: .output) var output: OutputForm = .table
+    @Flag(help: .noHeaders) var noHeaders: Bool = false
+    @Option(help: .color) var color: ColourChoice = .auto
+}
+
+/// The options of all commands that send requests to the pool.
+struct ClientOptions: ParsableArguments, AnswerChoosing {
+    @Option(help: .pool, completion: .poolFile) var pool: String?
+    @Option(name: .shortAndLong, help: .output) var output: OutputForm = .table
+    @Flag(help: .noHeaders) var noHeaders: Bool = false
+    @Option(help: .color) var color: ColourChoice = .auto
 }
 
 /// The options of the commands that only read.
 struct ReadingOptions: ParsableArguments {
-    @OptionGroup var client: ClientOptions
+    @Option(help: .pool, completion: .poolFile) var pool: String?
+    @Option(name: .shortAndLong, help: .output) var output: OutputForm = .table
+    @Flag(help: .noHeaders) var noHeaders: Bool = false
+    @Option(help: .color) var color: ColourChoice = .auto
 
     @Flag(help: "Fail if the pool has no master, instead of showing the last known state.")
     var fresh = false
+
+    var client: ClientOptions {
+        var client: ClientOptions = ClientOptions()
+        client.pool = pool
+        client.output = output
+        client.noHeaders = noHeaders
+        client.color = color
+        return client
+    }
 }
 
-/// The options of all commands that print a document.
-struct AnswerOptions: ParsableArguments {
-    @Option(
-        name: .shortAndLong,
-        help: "The output format. 'wide' adds more columns; 'name' prints only the names, one per line.")
-    var output: OutputForm = .table
+protocol AnswerChoosing {
+    var output: OutputForm { get }
+    var noHeaders: Bool { get }
+    var color: ColourChoice { get }
+}
 
-    @Flag(help: "Omit the table headings.")
-    var noHeaders = false
-
-    @Option(help: "When to colour statuses. 'auto' uses colour on a terminal, unless NO_COLOR is set.")
-    var color: ColourChoice = .auto
-
+extension AnswerChoosing {
     /// The output form that these options select.
     ///
     /// - Parameter isStream: whether the command prints several documents.
@@ -48,6 +57,26 @@ struct AnswerOptions: ParsableArguments {
         let isColoured = color.isColoured(isTerminal: Console.isTerminal, environment: ProcessInfo.processInfo.environment)
         return AnswerForm(output, style: TextStyle(hasHeadings: !noHeaders, isColoured: isColoured), isStream: isStream)
     }
+}
+
+extension ArgumentHelp {
+    fileprivate static var pool: ArgumentHelp {
+        ArgumentHelp(
+            "The pool file, which contains the server addresses and your access token.",
+            discussion: "By default, ovm looks for $OVM_POOL, then ~/.config/ovm/pool.json, then /var/lib/ovm/pool.json.",
+            valueName: "file")
+    }
+
+    fileprivate static var output: ArgumentHelp {
+        "The output format. 'wide' adds more columns; 'name' prints only the names, one per line."
+    }
+
+    fileprivate static var noHeaders: ArgumentHelp { "Omit the table headings." }
+    fileprivate static var color: ArgumentHelp { "When to colour statuses. 'auto' uses colour on a terminal, unless NO_COLOR is set." }
+}
+
+extension CompletionKind {
+    fileprivate static var poolFile: CompletionKind { .file(extensions: ["json"]) }
 }
 
 /// The option of all commands that change something.

@@ -25,7 +25,7 @@ enum ClientSession {
             let printer = WarningPrinter()
             client.onWarning = { printer.show($0) }
             do {
-                try await body(client, Console(answers: options.answer.form(isStream: isStream)))
+                try await body(client, Console(answers: options.form(isStream: isStream)))
             } catch {
                 let hasWritten = await client.query.hasWritten
                 await client.shutdown()

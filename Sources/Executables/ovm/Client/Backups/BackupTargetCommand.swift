@@ -156,7 +156,7 @@ struct BackupTargetCommand: AsyncParsableCommand {
             if let sheet, keys.count < 2 { try SheetFile(path: sheet, name: name, address: address).store(request.key) }
             try await ClientSession.run(options, reason: reason.reason, limits: .readingBackups) { client, console in
                 if sheet == nil, known == nil {
-                    if options.answer.output == .table { try Console.write(text + "\n") } else { Console.note(text) }
+                    if options.output == .table { try Console.write(text + "\n") } else { Console.note(text) }
                 }
                 let target = try await AccessOptions.trying(keys.isEmpty ? [request.key] : keys) { key in
                     var attempt: AddBackupTargetRequest = request
