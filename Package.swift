@@ -221,11 +221,18 @@ let services: [Target] = [
         ],
         settings: onCallersThread),
     module(
+        "Diagnostics", layer: "Services",
+        mayImport: [
+            "APIDocuments", "AgentCore", "AgentPorts", "PoolModel", "PoolRequests", "PoolStateMachine", "PoolViews", "ServerEnvironment",
+            "UsageRecords", "VMConfigFile",
+        ],
+        settings: onCallersThread),
+    module(
         "APIServer", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics", "Backups", "NetworkPorts",
-            "PoolRequests", "PoolViews", "MachineDrafts", "Restores", "Adoption", "Imports", "Balancing",
+            "PoolRequests", "PoolViews", "MachineDrafts", "Restores", "Adoption", "Imports", "Balancing", "Diagnostics",
             "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics",
             "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
@@ -300,6 +307,7 @@ let executables: [Target] = [
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
             "SystemBasics", "PoolRequests", "MachineDrafts", "Restores", "Adoption", "CCommit", "Atomics", "SelfTests",
+            "Diagnostics",
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
@@ -388,6 +396,7 @@ let testTargets: [Target] = [
     tests(
         of: "Networks",
         alsoImport: ["AgentCore", "AgentPorts", "NetworkPorts", "PoolModel", "PoolStateMachine", "VMConfigFile", "Logging"]),
+    tests(of: "Diagnostics", alsoImport: ["APIDocuments", "PoolModel"]),
     tests(of: "SelfTests", alsoImport: ["APIDocuments", "PoolModel"]),
     tests(of: "Backups", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(of: "ServerDoctor", alsoImport: ["AgentPorts", "APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),

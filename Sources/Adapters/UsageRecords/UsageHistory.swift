@@ -10,28 +10,23 @@ package actor UsageHistory {
     /// The seconds that are kept in short steps, and in long ones.
     package static let day: Int64 = 86_400
     package static let year: Int64 = 366 * day
+    /// The steps of the last minute.
+    private static let recentSteps: Int = 4
+    private static let recency: Duration = .seconds(50)
 
     private let pool: UniqueIdentifier
     private let short: UsageFiles
     private let long: UsageFiles
     /// The counters of each domain at the last measurement.
-    private var former: (time: MonotonicInstant, counters: [Domain: Counters])?
+    private var former: (time: MonotonicInstant, counters: ServerUse.Counters)?
     /// The start of the newest slot.
     private var newest: Int64?
     /// The last hour that was checked for a summary.
     private var summedUp: Int64?
     /// The files to which this process has written.
     private var isWritten: Set<Int64> = []
-
-    private struct Domain: Hashable {
-        let number: UInt32
-        let ownership: DomainOwnership
-    }
-
-    private struct Counters {
-        let processorTime: Duration
-        let traffic: TrafficCounters
-    }
+    /// The steps of the last minute with their ends, oldest first.
+    private var steps: [(end: MonotonicInstant, use: ServerUse)] = []
 
     /// - Parameter folder: an absolute path. The folder is made when it is needed.
     package init(folder: String, pool: UniqueIdentifier) {
@@ -47,9 +42,11 @@ package actor UsageHistory {
     ///
     /// - Parameters:
     ///   - usage: reads the resources in use from the hypervisor.
+    ///   - surroundings: completes such a reading.
     ///   - report: gets the reason when nothing can be stored, once for each row of failures.
     package nonisolated func keepRecording(
-        clock: any ClockPort, usage: @Sendable () async throws(HypervisorError) -> [DomainUsage], report: @Sendable (String) -> Void
+        clock: any ClockPort, usage: @Sendable () async throws(HypervisorError) -> [DomainUsage],
+        surroundings: @Sendable ([DomainUsage]) async -> UsageSurroundings, report: @Sendable (String) -> Void
     ) async {
         var isFailing = false
         while !Task.isCancelled {
@@ -57,7 +54,8 @@ package actor UsageHistory {
             let rest = step - clock.now().wall.milliseconds % step
             do { try await Task.sleep(for: .milliseconds(rest)) } catch { return }
             do {
-                try await record(try await usage(), at: clock.now())
+                let domains: [DomainUsage] = try await usage()
+                try await record(domains, in: await surroundings(domains), at: clock.now())
                 isFailing = false
             } catch {
                 let cause = (error as? HypervisorError)?.message ?? (error as? UsageFailure)?.message ?? "\(error)"
@@ -71,33 +69,25 @@ package actor UsageHistory {
     /// Stores the average use since the last measurement.
     ///
     /// - Throws: an error if nothing can be written. The next measurement tries again.
-    package func record(_ usage: [DomainUsage], at now: AgentTime) throws {
-        let own = usage.filter { $0.ownership.pool == pool }
-        var counters: [Domain: Counters] = [:]
-        for domain in own {
-            counters[Domain(number: domain.domain, ownership: domain.ownership)] = Counters(
-                processorTime: domain.processorTime, traffic: TrafficCounters(domain))
-        }
+    package func record(_ usage: [DomainUsage], in surroundings: UsageSurroundings = UsageSurroundings(), at now: AgentTime) throws {
+        let counters: ServerUse.Counters = ServerUse.Counters(
+            domains: usage.filter { $0.ownership.pool == pool }, surroundings: surroundings)
         defer { former = (now.monotonic, counters) }
+        guard let former, now.monotonic > former.time else { return }
+        let passed = (now.monotonic - former.time).wholeNanoseconds / 1_000_000
+        guard passed > 0 else { return }
+        let use: ServerUse = ServerUse(from: former.counters, to: counters, milliseconds: passed)
+        steps = Array(steps.filter { now.monotonic - $0.end < Self.recency }.suffix(Self.recentSteps - 1))
+        steps.append((end: now.monotonic, use: use))
         let end = now.wall.milliseconds / 1_000 / Self.shortStep * Self.shortStep
         let start = end - Self.shortStep
         // The slots of a file must be in order, and the clock can be set back.
-        guard let former, now.monotonic > former.time, start > newestSlot(before: start) else { return }
-        let passed = (now.monotonic - former.time).wholeNanoseconds / 1_000_000
-        guard passed > 0 else { return }
-        var levels: [VirtualMachineID: UsageLevel] = [:]
-        for domain in own {
-            // A domain without former counters was built since: by a start, a reboot or a migration.
-            let key = Domain(number: domain.domain, ownership: domain.ownership)
-            let before = former.counters[key]
-            let used = max(0, (domain.processorTime - (before?.processorTime ?? .zero)).wholeNanoseconds / 1_000)
-            let level = UsageLevel(
-                processors: Int(clamping: used / passed), memory: Int(clamping: domain.memory / 1_048_576),
-                traffic: counters[key]?.traffic.traffic(since: before?.traffic, milliseconds: Double(passed)) ?? .unknown)
-            levels[domain.ownership.machine] = (levels[domain.ownership.machine] ?? .zero) + level
-        }
+        guard start > newestSlot(before: start) else { return }
+        var slot: UsageSlot = UsageSlot(start: start, levels: use.machines.mapValues(\.level))
+        slot.repositories = use.repositories
+        slot.domain0 = use.domain0
         let file = start / short.span
-        try short.append(UsageSlot(start: start, levels: levels), isFirst: isWritten.insert(file).inserted)
+        try short.append(slot, isFirst: isWritten.insert(file).inserted)
         newest = start
         try sumUp(before: file * short.span)
     }
@@ -125,35 +115,46 @@ package actor UsageHistory {
     /// The averages of short slots in each hour, oldest first.
     private static func hours(of slots: [UsageSlot]) -> [UsageSlot] {
         Dictionary(grouping: slots) { $0.start / longStep }.sorted { $0.key < $1.key }.map { hour, slots in
-            UsageSlot(start: hour * longStep, levels: means(of: slots).mapValues { $0.level(over: slots.count) })
+            var mean: UsageSlot = UsageSlot(
+                start: hour * longStep, levels: means(of: slots.map(\.levels)).mapValues { $0.level(over: slots.count) })
+            mean.repositories = means(of: slots.map(\.repositories)).mapValues { $0.level(over: slots.count) }
+            mean.domain0 = FigureMean(of: slots.map(\.domain0)).value
+            return mean
         }
     }
 
-    private static func means(of slots: [UsageSlot]) -> [VirtualMachineID: UsageMean] {
-        var means: [VirtualMachineID: UsageMean] = [:]
-        for slot in slots {
-            for (machine, level) in slot.levels { means[machine, default: UsageMean()].add(level) }
+    private static func means<Key: Hashable>(of steps: [[Key: UsageLevel]]) -> [Key: UsageMean] {
+        var means: [Key: UsageMean] = [:]
+        for levels in steps {
+            for (key, level) in levels { means[key, default: UsageMean()].add(level) }
         }
         return means
     }
 
     // MARK: Reading
 
+    /// The averages of the last minute. Nil if the measurements have not begun, or have stopped.
+    package func recentUse(at now: MonotonicInstant) -> ServerUse? {
+        guard let last = steps.last, now - last.end < Self.recency else { return nil }
+        return last.use.averaged(with: steps.dropLast().map(\.use))
+    }
+
     /// The average use of each machine in the steps in which it was here.
     ///
     /// - Parameter time: the beginning, in seconds since 1970, within the last day.
     package func averages(since time: Int64) -> [VirtualMachineID: UsageLevel] {
-        Self.means(of: short.slots(since: time)).mapValues(\.level)
+        Self.means(of: short.slots(since: time).map(\.levels)).mapValues(\.level)
     }
 
     /// The average use in equal steps. A step without a measurement is absent.
     ///
     /// - Parameters:
     ///   - machine: nil for all machines of the server together.
+    ///   - repository: selects the disks and the jobs in it. `machine` must be nil then.
     ///   - time: the beginning, in seconds since 1970. Before the last day, only hours are known.
     ///   - step: in seconds; at least 1.
     package func levels(
-        of machine: VirtualMachineID?, since time: Int64, step: Int64, at now: PoolTime
+        of machine: VirtualMachineID?, in repository: RepositoryID? = nil, since time: Int64, step: Int64, at now: PoolTime
     ) -> [(start: Int64, level: UsageLevel)] {
         let isRecent = time >= now.milliseconds / 1_000 - Self.day - Self.longStep
         var slots = (isRecent ? short : long).slots(since: time, only: machine)
@@ -164,7 +165,8 @@ package actor UsageHistory {
         }
         var means: [Int64: UsageMean] = [:]
         for slot in slots {
-            guard let level = slot.level(of: machine) else { continue }
+            let found: UsageLevel? = if let repository { slot.repositories[repository] } else { slot.level(of: machine) }
+            guard let level = found else { continue }
             means[slot.start / step, default: UsageMean()].add(level)
         }
         return means.sorted { $0.key < $1.key }.map { ($0.key * step, $0.value.level) }

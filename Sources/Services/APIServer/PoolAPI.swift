@@ -2,6 +2,7 @@ import AgentCore
 package import AgentPorts
 import APIDocuments
 import Balancing
+import Diagnostics
 package import Logging
 package import MachineDrafts
 import NIOConcurrencyHelpers
@@ -56,6 +57,7 @@ package final class PoolAPI: Sendable {
     let reads: PoolReads
     let writes: PoolWrites
     let capacity: CapacityDesk
+    let recentUsage: RecentUsageDesk
     let lanes = AccountLanes()
     private let crashes: CrashRecord?
     private let table = RouteTable(routes: PoolAPI.routes)
@@ -77,6 +79,7 @@ package final class PoolAPI: Sendable {
         CertificateHandlers.routes,
         ConsoleHandlers.routes,
         DeviceHandlers.routes,
+        DiagnosisHandlers.routes,
         ESXiHandlers.routes,
         EventHandlers.routes,
         ExplanationHandlers.routes,
@@ -184,6 +187,7 @@ package final class PoolAPI: Sendable {
         callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
         reads = PoolReads(pool, clock: clock, callers: callers)
         writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)
+        recentUsage = RecentUsageDesk(history: monitoring.history, members: monitoring.members, clock: clock)
         capacity = CapacityDesk(history: monitoring.history, members: monitoring.members, clock: clock)
         metrics = APIMetrics(monitoring.factory)
         streams = ConcurrencyLimit(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)

@@ -8,6 +8,7 @@ import APIDocuments
 import APIServer
 import Backups
 import BackupStore
+import Diagnostics
 import DiskImages
 import LeaseDevices
 import Logging
@@ -185,6 +186,7 @@ struct AgentProcess {
             throw AgentHalt.notListening(on: peer, setting: "peerAddress", error)
         }
         let history = UsageHistory(folder: directory.usageFolder, pool: try UniqueIdentifier.required(configuration.pool))
+        let survey: UsageSurvey = UsageSurvey(pool: loop, domain0: machines as? any Domain0Port) { volumes.copyTraffic() }
         let query = try NetworkAddress.required(configuration.apiAddress)
         let archive = PoolReplay(past: storage, decoder: WireStateSnapshotCoding())
         let alerts = AlertDuty(
@@ -237,7 +239,7 @@ struct AgentProcess {
                     { await backups.run() }, { await restoreTests.run() }, { await networks?.run(beside: loop) },
                     { await leases.keepNote(boot: boot, loop) }, { await address.run(in: loop) },
                     { await connections?.run(beside: loop) }, { await keepObservedTime() }, { await secretDuty.run() },
-                    { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
+                    { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor, survey) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                     { await selfTests.run() },
                 ])
@@ -250,9 +252,10 @@ struct AgentProcess {
         log.info("The agent has stopped. The virtual machines keep running.")
     }
 
-    private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort) async {
+    private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort, _ survey: UsageSurvey) async {
         await history.keepRecording(
             clock: poolClock, usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
+            surroundings: { await survey.surroundings(of: $0) },
             report: { cause in log.error("The agent cannot record the usage statistics. \(cause)") })
     }
 

@@ -7,9 +7,13 @@ package enum TopOrder: String, CaseIterable, Sendable {
     /// The largest share of virtual CPUs first.
     case cpu
     case name
+    /// The measured use of CPUs, their wait, the disk traffic and its latency, each with the largest first.
+    case use, wait, disk, latency
+
+    fileprivate var isMeasured: Bool { ![.memory, .cpu, .name].contains(self) }
 }
 
-/// The tables of `ovm server top` and `ovm vm top`: the resources that virtual machines reserve.
+/// The tables of `ovm server top` and `ovm vm top`: the resources that virtual machines reserve, and with `usage` their load.
 package enum TopText {
     /// One line about the pool, above the tables.
     package static func title(of answered: Answered<PoolDocument>) -> String {
@@ -20,51 +24,67 @@ package enum TopText {
             + "\(running) of \(pool.machines.total) virtual machines running, \(QuantityText.time(pool.time))"
     }
 
-    package static func sorted(_ servers: [ServerDocument], by order: TopOrder) -> [ServerDocument] {
-        sorted(servers, by: order, name: \.name) { ServerUse($0).share(order) }
+    package static func sorted(_ servers: [ServerDocument], by order: TopOrder, usage: RecentUsageDocument? = nil) -> [ServerDocument] {
+        sorted(servers, by: order, name: \.name) { server in
+            order.isMeasured ? rank(usage?.servers.first { $0.name == server.name }?.figure(for: order)) : ServerUse(server).share(order)
+        }
     }
 
-    package static func sorted(_ machines: [MachineDocument], by order: TopOrder, servers: [ServerDocument]) -> [MachineDocument] {
+    package static func sorted(
+        _ machines: [MachineDocument], by order: TopOrder, servers: [ServerDocument], usage: RecentUsageDocument? = nil
+    ) -> [MachineDocument] {
+        let figures: [UInt64: RecentMachineDocument] = Self.figures(in: usage)
         let capacities = capacities(of: servers)
-        return sorted(machines, by: order, name: \.name) { MachineUse($0, capacities).share(order) }
+        return sorted(machines, by: order, name: \.name) { machine in
+            order.isMeasured ? rank(figures[machine.id]?.figure(for: order)) : MachineUse(machine, capacities).share(order)
+        }
     }
 
-    package static func table(of servers: [ServerDocument], title: String) -> TextTable {
-        var table = TextTable([
+    package static func table(of servers: [ServerDocument], title: String, usage: RecentUsageDocument? = nil) -> TextTable {
+        let columns: [TextTable.Column] = [
             .init("NAME"), .init("STATUS", isStatus: true), .init("VMS", .right), .init("MEMORY", .right), .init("MEM%", .right),
             .init("VCPUS", .right), .init("VCPU%", .right), .init("NETWORK", .right), .init("NET%", .right),
             .init("FREE MEMORY", .right, isWide: true), .init("FREE VCPUS", .right, isWide: true),
-        ])
+        ]
+        var table = TextTable(columns + (usage == nil ? [] : RecentUsageText.serverColumns))
         table.title = title
+        table.note = UsageText.note(missing: usage?.missing)
         for server in servers {
             let use = ServerUse(server)
-            table.add([
+            let cells: [String] = [
                 server.name, server.status, String(server.machineCount), QuantityText.memory(mebibytes: use.used.memoryMiB),
                 percent(use.share(.memory)), String(use.used.virtualCPUs), percent(use.share(.cpu)),
                 QuantityText.rate(kilobits: use.used.networkKbps), percent(share(use.used.networkKbps, of: server.capacity.networkKbps)),
                 ServerText.free(on: server), ServerText.freeProcessors(on: server),
-            ])
+            ]
+            table.add(cells + (usage == nil ? [] : RecentUsageText.cells(of: usage?.servers.first { $0.name == server.name }, server)))
         }
         return table
     }
 
     /// - Parameter servers: the servers of the pool.
-    package static func table(of machines: [MachineDocument], servers: [ServerDocument], title: String) -> TextTable {
+    package static func table(of machines: [MachineDocument], servers: [ServerDocument], title: String, usage: RecentUsageDocument? = nil)
+        -> TextTable
+    {
         let capacities = capacities(of: servers)
-        var table = TextTable([
+        let figures: [UInt64: RecentMachineDocument] = Self.figures(in: usage)
+        let columns: [TextTable.Column] = [
             .init("NAME"), .init("STATUS", isStatus: true), .init("SERVER"), .init("MEMORY", .right), .init("MEM%", .right),
             .init("VCPUS", .right), .init("VCPU%", .right), .init("TASK", .right), .init("TYPE", isWide: true),
             .init("WANTED", isWide: true),
-        ])
+        ]
+        var table = TextTable(columns + (usage == nil ? [] : RecentUsageText.machineColumns))
         table.title = title
+        table.note = UsageText.note(missing: usage?.missing)
         for machine in machines {
             let use = MachineUse(machine, capacities)
-            table.add([
+            let cells: [String] = [
                 machine.name, MachineText.status(of: machine), machine.server ?? "-",
                 QuantityText.memory(mebibytes: machine.requirements.memoryMiB), percent(use.share(.memory)),
                 String(machine.requirements.virtualCPUs), percent(use.share(.cpu)), machine.task.map(String.init) ?? "-",
                 machine.requirements.domainType, machine.intent,
-            ])
+            ]
+            table.add(cells + (usage == nil ? [] : RecentUsageText.cells(of: figures[machine.id])))
         }
         return table
     }
@@ -76,6 +96,12 @@ package enum TopText {
     }
 
     private static func percent(_ share: Int?) -> String { share.map(QuantityText.percent(millionths:)) ?? "-" }
+
+    private static func rank(_ figure: Double?) -> Int? { figure.flatMap { Int(exactly: (1_000 * max(0, $0)).rounded()) } }
+
+    private static func figures(in usage: RecentUsageDocument?) -> [UInt64: RecentMachineDocument] {
+        Dictionary((usage?.machines ?? []).map { ($0.id, $0) }) { first, _ in first }
+    }
 
     private static func capacities(of servers: [ServerDocument]) -> [String: ResourcesDocument] {
         Dictionary(servers.map { ($0.name, $0.capacity) }) { first, _ in first }

@@ -15,10 +15,13 @@ package enum UsageText {
                 rate(usage.networkSent, position),
             ])
         }
-        if let missing = usage.missing, !missing.isEmpty {
-            table.note = "These servers did not answer, so their figures are missing: \(missing.joined(separator: ", "))."
-        }
+        table.note = note(missing: usage.missing)
         return table
+    }
+
+    static func note(missing: [String]?) -> String? {
+        guard let missing, !missing.isEmpty else { return nil }
+        return "These servers did not answer, so their figures are missing: \(missing.joined(separator: ", "))."
     }
 
     private static func percent(_ share: Double?) -> String { share.map { "\(Int((100 * $0).rounded())) %" } ?? "-" }

@@ -19,15 +19,22 @@ struct UsageHandlers: Handlers {
     /// Shows the load of a server, a virtual machine or the whole pool over time. Each server has its own figures, so this one asks the
     /// others.
     func showUsage(_ request: APIRequest) async throws(APIRefusal) -> Reply<UsageDocument> {
+        try await counting(request) { () async throws(APIRefusal) -> Reply<UsageDocument> in try await usage(for: request) }
+    }
+
+    /// Does work that asks other servers, within the limit of such requests.
+    func counting<Document: Encodable>(
+        _ request: APIRequest, _ work: () async throws(APIRefusal) -> Reply<Document>
+    ) async throws(APIRefusal) -> Reply<Document> {
         let caller = try await callers.caller(of: request)
         // Another server asks for its own users, and has counted them.
-        guard case .operator = caller else { return try await usage(for: request) }
+        guard case .operator = caller else { return try await work() }
         // A request goes on after its client has disconnected, so without a limit a client could begin any number.
         let permit = try await callers.keepPermit(
             among: api.usageLimit, for: caller, "simultaneous requests for usage statistics", remedy: "Try again shortly.")
         _ = await api.usageLimit.take(permit)
-        let result: Result<Reply<UsageDocument>, APIRefusal>
-        do throws(APIRefusal) { result = .success(try await usage(for: request)) } catch { result = .failure(error) }
+        let result: Result<Reply<Document>, APIRefusal>
+        do throws(APIRefusal) { result = .success(try await work()) } catch { result = .failure(error) }
         await api.usageLimit.leave(permit)
         return try result.get()
     }
@@ -47,7 +54,7 @@ struct UsageHandlers: Handlers {
         }
         let missing = question.servers.indices.filter { answers[$0] == nil }.map { question.servers[$0].member.name }
         if request.query["server"] != nil, let name = missing.first { throw Self.withoutUsage(of: name) }
-        var sum = UsageSum(period, isOfMachine: question.machine != nil)
+        var sum = UsageSum(period, isOfMachine: question.machine != nil, isOfOneServer: request.query["server"] != nil)
         for (position, usage) in answers {
             // The machine ran on one server at a time. Servers count as much as they are large.
             let server = question.servers[position]
@@ -72,16 +79,23 @@ struct UsageHandlers: Handlers {
         guard server.isHere else {
             guard server.isHeard, let members = api.monitoring.members else { return nil }
             let path = API.showUsage.path(
-                query: ["server": server.member.name, "from": "\(period.length)s", "step": "\(period.step)s", "vm": question.machine?.name])
+                query: [
+                    "server": server.member.name, "from": "\(period.length)s", "step": "\(period.step)s", "vm": question.machine?.name,
+                    "repository": question.repository?.name.text,
+                ])
             guard let body = await members.read(path, from: server.member) else { return nil }
             do { return try APIJSON.decode(UsageDocument.self, from: Data(body)) } catch { return nil }
         }
         guard let history = api.monitoring.history else { return UsageDocument(times: [], processors: [], memory: []) }
-        let levels = await history.levels(of: question.machine?.id, since: period.start, step: period.step, at: now)
-        let (processors, memory) = question.machine.map { ($0.virtualCPUs, $0.memory) } ?? (server.processors, server.memory)
+        let levels = await history.levels(
+            of: question.machine?.id, in: question.repository?.id, since: period.start, step: period.step, at: now)
+        // A repository has neither.
+        let size: (Int, Int) = question.repository == nil ? (server.processors, server.memory) : (0, 0)
+        let (processors, memory) = question.machine.map { ($0.virtualCPUs, $0.memory) } ?? size
         return UsageDocument(
             times: levels.map(\.start), processors: levels.map { Self.share($0.level.processors, of: 1_000 * processors) },
-            memory: levels.map { Self.share($0.level.memory, of: memory) }, traffic: levels.map(\.level.traffic))
+            memory: levels.map { Self.share($0.level.memory, of: memory) }, traffic: levels.map(\.level.traffic),
+            strain: levels.map(\.level.strain))
     }
 
     /// A part from 0 to 1, with four digits.
@@ -145,12 +159,17 @@ private struct UsageQuestion: Sendable {
     let servers: [Source]
     /// Nil for the load of servers.
     let machine: Machine?
+    let repository: Repository?
 
     init(_ request: APIRequest, _ state: PoolView, answeredBy: ServerID) throws(APIRefusal) {
         machine = try request.query["vm"].map { (name) throws(APIRefusal) in
             let machine = try state.machine(atPath: name)
             let needs = machine.requirements
             return Machine(id: machine.id, name: machine.name.text, virtualCPUs: needs.virtualCPUs, memory: needs.memory.count)
+        }
+        repository = try request.query["repository"].map { (name) throws(APIRefusal) in try state.repository(atPath: name) }
+        guard machine == nil || repository == nil else {
+            throw APIRefusal(.badRequest, cause: "The request has both `vm` and `repository`.", remedy: "Leave one of them out.")
         }
         let wanted = try request.query["server"].map { (name) throws(APIRefusal) in [try state.server(atPath: name)] }
         servers = (wanted ?? state.activeServers).map { server in
@@ -162,11 +181,37 @@ private struct UsageQuestion: Sendable {
 }
 
 extension UsageDocument {
-    fileprivate init(times: [Int64], processors: [Double?], memory: [Double?], traffic: [Traffic], missing: [String]? = nil) {
+    fileprivate init(
+        times: [Int64], processors: [Double?], memory: [Double?], traffic: [Traffic], strain: [Strain], missing: [String]? = nil
+    ) {
         func rates(_ flow: Traffic.Flow) -> [Double?] { traffic.map { $0[flow]?.rounded() } }
         self.init(
             times: times, processors: processors, memory: memory, diskRead: rates(.diskRead), diskWritten: rates(.diskWritten),
             networkReceived: rates(.networkReceived), networkSent: rates(.networkSent), missing: missing)
+        func figures(_ figure: (Strain) -> Double?) -> [Double?]? {
+            let values: [Double?] = strain.map { figure($0)?.brief }
+            return values.contains { $0 != nil } ? values : nil
+        }
+        waitingProcessors = figures { $0[.waitingProcessors] }
+        guestMemoryMiB = figures { $0[.guestMemory] }
+        diskOperations = figures { $0[.diskOperations] }
+        diskLatencyMs = figures { $0.latencyMilliseconds }
+        droppedPackets = figures { $0[.droppedPackets] }
+        jobTraffic = figures { $0[.jobTraffic] }
+        domain0Processors = figures { $0[.domain0Processors] }
+        domain0Memory = figures { $0[.domain0Memory] }
+    }
+
+    fileprivate func strain(at position: Int) -> Strain {
+        func figure(_ list: [Double?]?) -> Double? { list.flatMap { position < $0.count ? $0[position] : nil } }
+        var strain: Strain = Strain(operations: figure(diskOperations), latencyMilliseconds: figure(diskLatencyMs))
+        strain[.waitingProcessors] = figure(waitingProcessors)
+        strain[.guestMemory] = figure(guestMemoryMiB)
+        strain[.droppedPackets] = figure(droppedPackets)
+        strain[.jobTraffic] = figure(jobTraffic)
+        strain[.domain0Processors] = figure(domain0Processors)
+        strain[.domain0Memory] = figure(domain0Memory)
+        return strain
     }
 
     /// The traffic in one step. It is unknown if a list is absent or too short.
@@ -202,11 +247,15 @@ private struct UsageSum {
 
     private let times: [Int64]
     private var means: [Int64: (processors: Mean, memory: Mean)] = [:]
-    private var traffic: [Int64: (sum: Traffic, mean: TrafficMean)] = [:]
+    private var traffic: [Int64: [Traffic]] = [:]
+    private var strain: [Int64: [Strain]] = [:]
     /// A machine that has migrated has an average on two servers in one step. Their sum would be twice its traffic.
     private let isOfMachine: Bool
+    /// The figures of several Domain-0s have no sum.
+    private let isOfOneServer: Bool
 
-    init(_ period: UsagePeriod, isOfMachine: Bool) {
+    init(_ period: UsagePeriod, isOfMachine: Bool, isOfOneServer: Bool) {
+        self.isOfOneServer = isOfOneServer
         times = period.times
         self.isOfMachine = isOfMachine
     }
@@ -218,21 +267,22 @@ private struct UsageSum {
             means[time, default: (Mean(), Mean())].memory.add(memory, weights.memory)
         }
         for (position, time) in usage.times.enumerated() {
-            let rates = usage.traffic(at: position)
-            var step = traffic[time] ?? (sum: Traffic.unknown, mean: TrafficMean())
-            step.sum = step.sum + rates
-            step.mean.add(rates)
-            traffic[time] = step
+            traffic[time, default: []].append(usage.traffic(at: position))
+            var figures: Strain = usage.strain(at: position)
+            for kind in [StrainKind.domain0Processors, .domain0Memory] where !isOfOneServer { figures[kind] = nil }
+            strain[time, default: []].append(figures)
         }
     }
 
+    private func combined<Kind: FigureKind>(_ parts: [Figures<Kind>]?) -> Figures<Kind> {
+        guard isOfMachine else { return (parts ?? []).reduce(Figures<Kind>.unknown) { $0 + $1 } }
+        return FigureMean(of: parts ?? []).value
+    }
+
     func document(missing: [String]) -> UsageDocument {
-        let rates = times.map { time -> Traffic in
-            guard let step = traffic[time] else { return .unknown }
-            return isOfMachine ? step.mean.value : step.sum
-        }
+        let rates: [Traffic] = times.map { combined(traffic[$0]) }
         return UsageDocument(
             times: times, processors: times.map { means[$0]?.processors.value }, memory: times.map { means[$0]?.memory.value },
-            traffic: rates, missing: missing.isEmpty ? nil : missing)
+            traffic: rates, strain: times.map { combined(strain[$0]) }, missing: missing.isEmpty ? nil : missing)
     }
 }

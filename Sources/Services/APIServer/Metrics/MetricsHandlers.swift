@@ -1,6 +1,7 @@
 import AgentCore
 import AgentPorts
 import APIDocuments
+import Diagnostics
 import PoolModel
 import PoolRequests
 import PoolStateMachine
@@ -35,9 +36,12 @@ struct MetricsHandlers: Handlers {
         }
         let used = await usage
         switch await api.pool.read(.stale, seenBy: visibility, { state, _ in state }) {
-        case .value(let state, _):
+        case .value(let state, let context):
             tables += PoolMetrics.tables(of: state)
             if api.monitoring.usage != nil { tables += UsageMetrics.tables(of: used, state) }
+            if visibility == .everything, api.monitoring.history != nil {
+                tables += RecentUsageMetrics.tables(of: await api.recentUsage.own(on: context.answeredBy, in: state), state)
+            }
         case .refused: break
         }
         return .text(PrometheusText.write(tables), mediaType: PrometheusText.mediaType)

@@ -12,6 +12,7 @@ struct VirtualMachineCommand: AsyncParsableCommand {
         subcommands: [
             VirtualMachineCreateCommand.self, VirtualMachineCloneCommand.self, VirtualMachineListCommand.self,
             VirtualMachineShowCommand.self, VirtualMachineTopCommand.self, VirtualMachineUsageCommand.self,
+            VirtualMachineDiagnoseCommand.self,
             VirtualMachineStartCommand.self, VirtualMachineStopCommand.self, VirtualMachineRebootCommand.self,
             VirtualMachinePauseCommand.self, VirtualMachineUnpauseCommand.self, VirtualMachineSuspendCommand.self,
             VirtualMachineResumeCommand.self, VirtualMachineMigrateCommand.self, VirtualMachineDeleteCommand.self,
