@@ -34,7 +34,7 @@ export function useTicks(pause) {
   return ticks;
 }
 
-/** @typedef {"processors" | "memory" | "diskRead" | "diskWritten" | "networkReceived" | "networkSent"} Measure */
+/** @typedef {Exclude<keyof API.Usage, "times" | "missing">} Measure */
 /** @typedef {{ period: Period, times: number[], missing?: string[], values: (measure: Measure) => Array<number | null> }} Load */
 
 /**
@@ -44,7 +44,8 @@ export function useTicks(pause) {
  */
 export async function readLoad(query, period, signal) {
   const usage = await get("/usage", { ...query, from: `${period.seconds}s`, step: `${period.step}s` }, signal);
-  const measured = usage.times.flatMap((_, at) => (usage.processors[at] === null ? [] : [at]));
+  const always = query.repository ? usage.jobTraffic : usage.processors;
+  const measured = usage.times.flatMap((_, at) => (typeof always?.[at] === "number" ? [at] : []));
   const [first, end] = measured.length ? [measured[0], measured[measured.length - 1] + 1] : [0, 0];
   // The longer periods have only complete hours, so they are empty in the first hour.
   const latest = usage.times.at(-1);

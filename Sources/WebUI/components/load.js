@@ -8,40 +8,63 @@ import { Card, useReading } from "./basics.js";
 
 /** @typedef {import("../base/usage.js").Load} Load */
 /** @typedef {import("../base/usage.js").Period} Period */
-/** @typedef {{ title: string, isShare?: boolean, lines: Array<[import("../base/usage.js").Measure, string]> }} Subject */
+/** @typedef {{ least: number, write: (value: number) => string }} Unit `least` is the lowest upper end of a chart. */
+/** @typedef {{ title: string, unit: Unit, lines: Array<[import("../base/usage.js").Measure, string]> }} Subject */
 
 /** Only the chart of an hour changes visibly in less time. */
 const SLOW_REFRESH = 300000;
 const clock = timeFormat({ hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const date = timeFormat({ day: "numeric", month: "short" });
 
+/** @param {number} amount */
+const short = (amount) => (amount < 10 ? Math.round(10 * amount) / 10 : Math.round(amount));
+
+/** @type {Record<string, Unit>} */
+export const UNITS = {
+  share: { least: 1, write: (share) => `${Math.round(100 * share)} %` },
+  bytes: { least: 10000, write: rate },
+  memory: { least: 100, write: (mebibytes) => size(Math.round(mebibytes)) },
+  time: { least: 10, write: (milliseconds) => `${short(milliseconds)} ms` },
+  events: { least: 10, write: (number) => `${short(number)}/s` },
+  processors: { least: 1, write: (number) => `${short(number)}` },
+};
+
 /** @type {Record<string, Subject>} */
 const SUBJECTS = {
-  shares: { title: "CPU and memory", isShare: true, lines: [["processors", "CPU"], ["memory", "Memory"]] },
-  cpu: { title: "CPU", isShare: true, lines: [["processors", "used"]] },
-  memory: { title: "Memory", isShare: true, lines: [["memory", "allocated"]] },
-  disk: { title: "Disk", lines: [["diskRead", "read"], ["diskWritten", "written"]] },
-  network: { title: "Network", lines: [["networkReceived", "in"], ["networkSent", "out"]] },
+  shares: { title: "CPU and memory", unit: UNITS.share, lines: [["processors", "CPU"], ["memory", "Memory"]] },
+  cpu: { title: "CPU", unit: UNITS.share, lines: [["processors", "used"]] },
+  memory: { title: "Memory", unit: UNITS.share, lines: [["memory", "allocated"]] },
+  disk: { title: "Disk", unit: UNITS.bytes, lines: [["diskRead", "read"], ["diskWritten", "written"]] },
+  network: { title: "Network", unit: UNITS.bytes, lines: [["networkReceived", "in"], ["networkSent", "out"]] },
 };
+
+/** Each of these is shown only if it has a measurement. @type {Subject[]} */
+const STRAINS = [
+  { title: "Backups and copies", unit: UNITS.bytes, lines: [["jobTraffic", "read and written"]] },
+  { title: "Waiting CPUs", unit: UNITS.processors, lines: [["waitingProcessors", "on average"]] },
+  { title: "Memory in the guest", unit: UNITS.memory, lines: [["guestMemoryMiB", "used"]] },
+  { title: "Disk latency", unit: UNITS.time, lines: [["diskLatencyMs", "for a request"]] },
+  { title: "Disk requests", unit: UNITS.events, lines: [["diskOperations", "finished"]] },
+  { title: "Dropped packets", unit: UNITS.events, lines: [["droppedPackets", "in and out"]] },
+  { title: "Domain-0", unit: UNITS.share, lines: [["domain0Processors", "CPU"], ["domain0Memory", "Memory"]] },
+];
 
 /** @param {number} bytes in a second */
 function rate(bytes) {
   const power = Math.max(0, Math.min(3, Math.floor(Math.log10(bytes) / 3)));
-  const amount = bytes / 1000 ** power;
-  return `${amount < 10 ? Math.round(10 * amount) / 10 : Math.round(amount)} ${["B", "kB", "MB", "GB"][power]}/s`;
+  return `${short(bytes / 1000 ** power)} ${["B", "kB", "MB", "GB"][power]}/s`;
 }
 
 /** @param {Subject} subject @param {number | null | undefined} value */
-const wordOf = ({ isShare }, value) => (typeof value !== "number" ? "–" : isShare ? `${Math.round(100 * value)} %` : rate(value));
+const wordOf = ({ unit }, value) => (typeof value === "number" ? unit.write(value) : "–");
 
 /**
- * The upper end of a chart. An idle device must not look busy, so it is at least 10 kB/s.
+ * The upper end of a chart. An idle device must not look busy, so each unit has a lowest one.
  * @param {Subject} subject @param {number} most
  */
-function ceiling({ isShare }, most) {
-  if (isShare) return 1;
-  const unit = 10 ** Math.floor(Math.log10(Math.max(10000, most)));
-  return unit * ([1, 2, 4, 6, 8].find((factor) => unit * factor >= most) ?? 10);
+function ceiling({ unit }, most) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(unit.least, most)));
+  return power * ([1, 2, 4, 6, 8].find((factor) => power * factor >= most) ?? 10);
 }
 
 /**
@@ -51,7 +74,7 @@ function ceiling({ isShare }, most) {
 function useLoad(query, standard) {
   const named = (/** @type {string | null} */ wanted) => PERIODS.find(({ id }) => id === wanted);
   const chosen = named(readRoute().query.get("period")) ?? named(standard) ?? PERIODS[0];
-  const question = `${chosen.id} ${query.vm} ${query.server}`;
+  const question = `${chosen.id} ${query.vm} ${query.server} ${query.repository}`;
   // A year with only minutes in it is refreshed like an hour, and without the expensive request for the year.
   /** @type {Ref<{ question: string, period: Period, at: number }>} */
   const found = useRef();
@@ -163,17 +186,26 @@ function Chart({ subject, load, machine }) {
   `;
 }
 
-/** @param {{ query: Query<"GET", "/usage">, machine?: API.Machine }} props */
-function Charts({ query, machine }) {
-  const reading = useLoad(query, query.vm ? "hour" : "day");
+/** @param {Query<"GET", "/usage">} query @param {Load} load */
+function subjectsOf(query, load) {
+  if (!query.vm && !query.server && !query.repository) return [SUBJECTS.shares];
+  const strains = STRAINS.filter(({ lines }) => load.values(lines[0][0]).some((value) => value !== null));
+  return [...(query.repository ? [SUBJECTS.disk] : [SUBJECTS.cpu, SUBJECTS.memory, SUBJECTS.disk, SUBJECTS.network]), ...strains];
+}
+
+/** @param {{ query: Query<"GET", "/usage">, machine?: API.Machine, title: string, children?: Drawing }} props */
+function Charts({ query, machine, title, children }) {
+  const reading = useLoad(query, query.vm || query.repository ? "hour" : "day");
   const { load } = reading;
   const note = noteOf(reading);
-  const subjects = query.vm || query.server ? [SUBJECTS.cpu, SUBJECTS.memory, SUBJECTS.disk, SUBJECTS.network] : [SUBJECTS.shares];
   return html`
-    <${Card} title="Load" kind="charts" actions=${html`<span class="note">${note}</span><${Periods} chosen=${reading.chosen} />`}>
+    <${Card} title=${title} kind="charts" actions=${html`<span class="note">${note}</span><${Periods} chosen=${reading.chosen} />`}>
+      ${children}
       ${load && load.times.length > 0 && html`
         <div class="chart-grid">
-          ${subjects.map((subject) => html`<${Chart} key=${subject.title} subject=${subject} load=${load} machine=${machine} />`)}
+          ${subjectsOf(query, load).map((subject) => html`
+            <${Chart} key=${subject.title} subject=${subject} load=${load} machine=${machine} />
+          `)}
         </div>
       `}
     <//>
@@ -181,8 +213,8 @@ function Charts({ query, machine }) {
 }
 
 /**
- * The load of the pool, or of the server or machine that `query` names.
- * @param {{ query?: Query<"GET", "/usage">, machine?: API.Machine }} props
+ * The load of the pool, or of the server, machine or repository that `query` names.
+ * @param {{ query?: Query<"GET", "/usage">, machine?: API.Machine, title?: string, children?: Drawing }} props
  */
-export const LoadCard = ({ query = {}, machine }) =>
-  useSession().features.includes("usage") && html`<${Charts} query=${query} machine=${machine} />`;
+export const LoadCard = ({ query = {}, machine, title = "Load", children }) =>
+  useSession().features.includes("usage") && html`<${Charts} query=${query} machine=${machine} title=${title}>${children}<//>`;

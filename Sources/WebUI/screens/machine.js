@@ -10,6 +10,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { machineReason, size, taskWord, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
+import { DiagnosisCard } from "../components/diagnosis.js";
 import { Check, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { ExportDialog, Exports } from "../components/export-parts.js";
@@ -145,6 +146,7 @@ function OverviewTab({ machine, detail, view }) {
         ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
       <//>
     <//>
+    ${!view.isPast && machine.status === "Running" && html`<${DiagnosisCard} machine=${machine} />`}
     ${!view.isPast && html`<${LoadCard} query=${{ vm: machine.name }} machine=${machine} />`}
   `;
 }

@@ -10,6 +10,7 @@ import { beginUpload } from "../base/upload.js";
 import { count, percent, size, storageStatus, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Tabs, useReading } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
+import { RepositoryLoads } from "../components/diagnosis.js";
 import { Check, Field, FormDialog, Menu, SizeField, ifChanged } from "../components/dialog.js";
 import { Exports } from "../components/export-parts.js";
 import { FileChoice, PACKAGE_FILES, joined, plainName } from "../components/file-choice.js";
@@ -518,6 +519,7 @@ export function StorageScreen() {
         disks: ["Disks", Disks],
         images: ["ISO files", Images],
         templates: ["Templates", Templates],
+        load: ["Load", RepositoryLoads],
       }}
       view=${view}
       run=${run}

@@ -51,12 +51,21 @@ class Pool:
 
     def control(self, name, control):
         """Sends a `SimulatedHostControl` to the simulated Xen host of a server."""
+        assert "controlled" in self.ask_host(name, {"control": {"_0": control}}), "the simulated host did not answer"
+
+    def ask_host(self, name, call):
         with socket.socket(socket.AF_UNIX) as link:
             link.settimeout(15)
             link.connect(f"{self.folder}/{name}/simulated.sock")
-            link.sendall(json.dumps({"id": 1, "call": {"control": {"_0": control}}}).encode() + b"\n")
+            link.sendall(json.dumps({"id": 1, "call": call}).encode() + b"\n")
             with link.makefile() as answers:
-                assert any("controlled" in line for line in answers), "the simulated host did not answer"
+                return json.loads(answers.readline())["reply"]
+
+    def plant_load(self, vm, **load):
+        """Gives a running guest a `SimulatedLoad`."""
+        server = json.loads(self.run("vm", "show", vm, "-o", "json"))["server"]
+        domain = next(found["domain"] for found in self.ask_host(server, {"list": {}})["domains"]["_0"] if found["name"] == vm)
+        self.control(server, {"load": {"domain": domain, "_1": load}})
 
     def end(self, name, number):
         """Ends the agent of a server. A killed agent keeps the lock of its data directory until its last write has returned."""

@@ -93,6 +93,8 @@ class ImaginedPool:
                 return {"vm": name, "tags": []}
             case ["templates", name]:
                 return next((document for document in self.lists["templates"] if document["name"] == name), {})
+            case ["vms", name, "diagnosis"]:
+                return {"vm": name, "verdict": "clear", "summary": "The pool sees no bottleneck.", "findings": [], "unmeasured": []}
             case ["usage"]:
                 return USAGE
             case ["usage", "machines"]:

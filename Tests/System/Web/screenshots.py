@@ -47,7 +47,7 @@ def main():
             page.keyboard.type("anna\necho Hello from the browser\n", delay=50)
             take(page, "display.png")
             page.goto(f"{pool.address}ui/vms/ehr-app01")
-            expect(page.locator(".chart")).to_have_count(4)
+            expect(page.locator(".chart")).to_have_count(9)
             expect(page.get_by_text("Just now", exact=True)).to_be_visible()
             take(page, "machine.png")
         finally:

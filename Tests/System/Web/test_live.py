@@ -81,7 +81,7 @@ def test_a_viewer_gets_no_screen(tab, pool):
     screen = tab(storage_state=None)
     assert screen.page.request.post(f"{pool.address}v1/session", data={"name": "onlooker", "password": PASSWORD}).ok
     page = screen.open("vms/win2003")
-    expect(page.locator(".chart")).to_have_count(4, timeout=MEASURED)
+    expect(page.locator(".chart")).to_have_count(9, timeout=MEASURED)
     expect(page.locator(".screen-picture, .changeable")).to_have_count(0)
     expect(screen.open("vms/win2003/display").get_by_role("status")).to_contain_text("may not")
     screen.check()
@@ -114,12 +114,18 @@ def test_the_first_page_has_the_facts_and_each_figure_leads_to_its_field(tab, po
     screen.check()
 
 
-def test_the_charts_and_the_list_show_the_real_use(tab):
+def test_the_charts_and_the_list_show_the_real_use(tab, pool):
+    pool.plant_load("web01", memoryPercent=99)
     screen = tab()
     page = screen.open("vms/web01")
     # A simulated guest uses an eighth of its CPUs. In the text of a chart, no blank separates the title from the figure.
     for title, text in (("CPU", r"CPU[1-9]\d? % used"), ("Memory", "GiB"), ("Disk", r"\d [kM]B/s read"), ("Network", r"\d [kM]B/s in")):
         expect(page.get_by_role("group", name=f"{title} load")).to_contain_text(re.compile(text), timeout=MEASURED)
+    expect(page.get_by_role("group", name="Disk latency load")).to_contain_text(re.compile(r"\d ms"))
+    expect(page.locator(".diagnosis")).to_contain_text("The guest is short of memory. It reports that 99 %", timeout=MEASURED)
+    assert "web01: The guest is short of memory." in pool.run("vm", "diagnose", "web01")
+    assert re.search(r"(?m)^web01 .* 99 % .* ms ", pool.run("vm", "top", "--once", "--sort", "latency"))
+    pool.plant_load("web01")
     page.get_by_role("link", name="Machines").first.click()
     for name in ("web01", "win2003", "erp-db01", "edge-router", "build-agent-3"):
         share = page.get_by_role("row", name=name).locator(".cell-cpu")
