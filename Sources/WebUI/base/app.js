@@ -11,6 +11,7 @@ import { logOut, readSession, SessionContext, useSession } from "./session.js";
 import { unlessTyped } from "./typed.js";
 import { runUploads } from "./upload.js";
 import { AlertSource } from "../components/alert-list.js";
+import { WithAllMachines } from "../components/all-machines.js";
 import { Empty, Heading, ProblemBox, leaveAfter } from "../components/basics.js";
 import { Question } from "../components/confirmation.js";
 import { DiscardQuestion } from "../components/dialog.js";
@@ -21,6 +22,7 @@ import { Work } from "../components/work.js";
 import { EXTRAS, screenAt } from "../screens/all.js";
 import { LicencesScreen } from "../screens/licences.js";
 import { LoginScreen } from "../screens/login.js";
+import { MachinesScreen } from "../screens/machines.js";
 
 /**
  * An error in one screen must not empty the whole page.
@@ -73,8 +75,10 @@ function Screens({ onLogOut }) {
   const leave = () => unlessTyped(() => onLogOut().catch(setRefusal));
   const content = html`
     <${Guard} key=${route.key}>
-      ${Screen ? html`
-        <${Screen} ...${rest} />
+      ${Screen === MachinesScreen ? html`
+        <${Screen} />
+      ` : Screen ? html`
+        <${WithAllMachines}><${Screen} ...${rest} /><//>
       ` : html`
         <${Heading} title="Not found" />
         <${Empty} title="There is no such page">Choose a screen, or search with Ctrl K.<//>

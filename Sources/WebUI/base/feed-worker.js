@@ -10,6 +10,7 @@ self.addEventListener("connect", (/** @type {MessageEvent} */ { ports: [port] })
   port.onmessage = (/** @type {MessageEvent<FeedCommand>} */ { data }) => {
     if (data.command === "start") feed.start(data.features);
     if (data.command === "reconnect") feed.reconnect();
+    if (data.command === "complete") feed.readRest();
     if (data.command === "stop") {
       feed.stop();
       feed.report("signed-out");
@@ -20,7 +21,7 @@ self.addEventListener("connect", (/** @type {MessageEvent} */ { ports: [port] })
       if (!ports.size && feed.state === "lost") feed.stop();
     }
     if (data.command === "join") {
-      if (feed.state === "signed-out") feed.start(data.features);
+      if (feed.state === "signed-out") feed.start(data.features, data.first);
       else port.postMessage({ state: feed.state, change: feed.whole() });
     }
   };

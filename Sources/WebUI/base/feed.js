@@ -6,18 +6,38 @@ import { get, getList } from "./api.js";
 const KINDS = ["machines", "servers", "tasks", "rules"];
 /** @type {Kind[]} */
 const STORAGE_KINDS = ["repositories", "volumes", "templates"];
+/**
+ * The lists that grow with the machines. A feed that begins with the first machines reads them only on demand.
+ * @type {Kind[]}
+ */
+const LONG_KINDS = ["machines", "volumes"];
+const STALE = /** @type {const} */ ({ consistency: "stale" });
 /** The server sends a pulse every two seconds. After this time without one, the connection is dead. */
 const SILENCE = 7000;
 const RETRY = 1000;
 
-/** Publishes messages: `{ state }` with connected, lost or signed-out, and `{ change }` with documents, as in GET /v1/watch. */
+/** @param {Problem} problem */
+const isRefusal = ({ status }) => status === 401 || status === 403;
+
+/**
+ * Publishes messages: `{ state }` with connected, lost or signed-out, and `{ change }` with documents, as in GET /v1/watch.
+ * An empty message shows that the feed is still reading.
+ */
 export class PoolFeed {
   /** @type {ConnectionState} */
   state = "signed-out";
-  /** @type {KnownDocuments} */
+  /** @type {{ [K in Kind]?: Map<number, Listed> }} */
   documents;
   /** @type {Pick<Change, "index" | "master" | "age">} */
   latest;
+  /** @type {API.Pool | undefined} Undefined until the lists were read. */
+  pool;
+  /**
+   * Set while the feed has only the machines up to `lastName`, and the documents that the stream has brought since. `gone` has the kinds
+   * and ids of those that the stream has removed.
+   * @type {{ lastName: string, gone: Set<string>, isReading?: boolean } | undefined}
+   */
+  part;
   kinds = KINDS;
 
   /** @param {(message: FeedMessage) => void} publish */
@@ -31,18 +51,18 @@ export class PoolFeed {
   clear() {
     this.documents = {};
     this.latest = { index: 0, master: null, age: null };
-    this.isComplete = false;
+    this.pool = undefined;
+    this.part = undefined;
   }
 
   /**
-   * Begins again for the account that is logged in now. `known`: documents that are there already, for each kind.
-   * @param {Session["features"]} features @param {KnownDocuments} known
+   * Begins again for the account that is logged in now. `first`: the first page of the machines, if that is enough for now.
+   * @param {Session["features"]} features @param {FirstPage} [first]
    */
-  start(features, known = {}) {
+  start(features, first) {
     this.stop();
-    this.documents = known;
     this.kinds = features.includes("storage") ? [...KINDS, ...STORAGE_KINDS] : KINDS;
-    this.load(this.run);
+    this.load(this.run, first);
   }
 
   stop() {
@@ -80,10 +100,29 @@ export class PoolFeed {
     else this.load(this.run);
   }
 
-  /** Everything that is known, for a tab that has just opened. */
+  /** Everything that is known. It replaces all that a tab has. */
   whole() {
-    const lists = Object.entries(this.documents).map(([kind, known]) => [kind, [...known.values()]]);
-    return { ...this.latest, pool: this.pool, isComplete: this.isComplete, ...Object.fromEntries(lists) };
+    if (!this.pool) return undefined;
+    const lists = Object.fromEntries(Object.entries(this.documents).map(([kind, known]) => [kind, [...known.values()]]));
+    return this.shown({ ...this.latest, pool: this.pool, lastName: this.part?.lastName ?? null, isComplete: !this.part, ...lists });
+  }
+
+  /**
+   * Leaves out the documents beyond the part, because their lists have gaps. A machine leaves the part by a new name.
+   * @param {Change} change
+   * @returns {Change}
+   */
+  shown(change) {
+    if (!this.part) return change;
+    const { lastName } = this.part;
+    const { machines = [], gone } = change;
+    const beyond = machines.filter(({ name }) => name > lastName).map(({ id }) => id);
+    return {
+      ...change,
+      machines: machines.filter(({ name }) => name <= lastName),
+      volumes: [],
+      gone: { ...gone, machines: [...(gone?.machines ?? []), ...beyond] },
+    };
   }
 
   /** @param {ConnectionState} state */
@@ -92,44 +131,56 @@ export class PoolFeed {
     this.publish({ state });
   }
 
+  /** @param {Kind[]} kinds */
+  readLists(kinds) {
+    return Promise.all(kinds.map(async (kind) => ({ kind, ...(await getList(kind, STALE, () => this.publish({}))) })));
+  }
+
   /**
-   * Reads all lists. The first time, each page is shown at once. Later only the differences count.
-   * @param {number} run
+   * Reads the lists, and publishes them together. So no screen counts or searches in a list that is still arriving.
+   * @param {number} run @param {FirstPage} [first]
    */
-  async load(run) {
+  async load(run, first) {
     const isCurrent = () => run === this.run;
     try {
-      const query = /** @type {const} */ ({ consistency: "stale" });
-      const readList = async (/** @type {Kind} */ kind) => {
-        const found = (/** @type {Listed[]} */ page) => isCurrent() && !this.isComplete && this.take({ [kind]: page });
-        const { documents, index } = await getList(kind, query, found);
-        return { kind, documents, index };
-      };
-      const reading = Promise.all(this.kinds.map(readList));
-      const [pool, lists] = await Promise.all([get("/pool", query), reading]);
+      const kinds = this.kinds.filter((kind) => !(first && LONG_KINDS.includes(kind)));
+      const [pool, lists] = await Promise.all([get("/pool", STALE), this.readLists(kinds)]);
       if (!isCurrent()) return;
-      /** @type {Change & Required<Pick<Change, "gone">>} */
-      const change = {
-        index: Math.min(pool.meta.index, ...lists.map((list) => list.index)),
-        master: pool.meta.master ?? null,
-        pool,
-        gone: {},
-        isComplete: true,
-      };
-      for (const { kind, documents } of lists) {
-        const found = new Set(documents.map((document) => document.id));
-        // The first time, all pages were published already.
-        if (this.isComplete) Object.assign(change, { [kind]: documents });
-        change.gone[kind] = [...(this.documents[kind]?.keys() ?? [])].filter((id) => !found.has(id));
-      }
-      this.isComplete = true;
-      this.take(change);
+      if (first) lists.push({ kind: "machines", documents: first.machines, index: first.meta.index });
+      this.documents = Object.fromEntries(lists.map(({ kind, documents }) => [kind, new Map(documents.map((one) => [one.id, one]))]));
+      this.part = first?.next ? { lastName: first.next, gone: new Set() } : undefined;
+      this.pool = pool;
+      const index = Math.min(pool.meta.index, ...lists.map((list) => list.index));
+      this.latest = { index, master: pool.meta.master ?? null, age: this.latest.age };
+      this.publish({ change: this.whole() });
       this.watch(run);
     } catch (problem) {
       if (!isCurrent()) return;
-      if (problem.status === 401 || problem.status === 403) return this.report("signed-out");
+      if (isRefusal(problem)) return this.report("signed-out");
       this.report("lost");
       setTimeout(() => isCurrent() && this.load(run), RETRY);
+    }
+  }
+
+  /** Reads the documents beyond the part. The stream goes on meanwhile, so it decides about each document that it has mentioned. */
+  async readRest() {
+    const { part } = this;
+    if (!part || part.isReading) return;
+    part.isReading = true;
+    try {
+      const lists = await this.readLists(this.kinds.filter((kind) => LONG_KINDS.includes(kind)));
+      if (part !== this.part) return;
+      for (const { kind, documents } of lists) {
+        const known = (this.documents[kind] ??= new Map());
+        for (const one of documents) if (!known.has(one.id) && !part.gone.has(`${kind} ${one.id}`)) known.set(one.id, one);
+      }
+      this.part = undefined;
+      this.publish({ change: this.whole() });
+    } catch (problem) {
+      if (part !== this.part) return;
+      if (isRefusal(problem)) return this.report("signed-out");
+      part.isReading = false;
+      setTimeout(() => part === this.part && this.readRest(), RETRY);
     }
   }
 
@@ -166,11 +217,14 @@ export class PoolFeed {
     for (const kind of this.kinds) {
       const known = (this.documents[kind] ??= new Map());
       for (const document of change[kind] ?? []) known.set(document.id, document);
-      for (const id of change.gone?.[kind] ?? []) known.delete(id);
+      for (const id of change.gone?.[kind] ?? []) {
+        known.delete(id);
+        if (LONG_KINDS.includes(kind)) this.part?.gone.add(`${kind} ${id}`);
+      }
     }
     if (change.pool) this.pool = change.pool;
     const { index = this.latest.index, master = this.latest.master, age = this.latest.age } = change;
     this.latest = { index, master, age };
-    this.publish({ change });
+    this.publish({ change: this.shown(change) });
   }
 }

@@ -2,12 +2,14 @@
 import { get } from "./api.js";
 import { readRoute } from "./route.js";
 
-const isList = readRoute().path.join("/") === "vms";
+const { path, query } = readRoute();
+/** A filter, another order and an earlier moment need all machines. */
+const isList = path.join("/") === "vms" && !query.size;
 /** So many machines fill a window. */
 const FIRST_MACHINES = 100;
 
 export const firstSession = get("/session");
-/** The first page of the list, because the stream needs some time to begin. Undefined on other screens, and without a login. */
+/** The first page of the list. Undefined on other screens, and without a login. */
 export const firstMachines = firstSession.then(
   ({ account }) => (account && isList ? get("/vms", { consistency: "stale", limit: FIRST_MACHINES }) : undefined),
 );

@@ -1,7 +1,7 @@
 // The imports that this tab has begun. The tab ends them as the command line does, also after a reload.
 import { act } from "./actions.js";
 import { part, request } from "./api.js";
-import { now } from "./pool.js";
+import { now, readAllMachines } from "./pool.js";
 import { go } from "./route.js";
 
 /**
@@ -41,6 +41,7 @@ function check() {
   }
 }
 now.subscribe(check);
+if (begun.length) readAllMachines();
 
 /** @param {Begun} one */
 export function followImport(one) {

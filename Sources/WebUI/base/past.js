@@ -24,7 +24,7 @@ const emptyView = () => Object.assign(new PoolView({ isPast: true }), { connecti
 
 /** Returns a copy of the live state that takes no more changes. Without a master the live state may differ from the history. */
 function copyOfNow() {
-  if (now.connection !== "connected" || !now.master) return undefined;
+  if (now.connection !== "connected" || !now.master || !now.isComplete) return undefined;
   const view = Object.assign(emptyView(), { pool: now.pool, index: now.index, time: new Date().toISOString(), isComplete: true });
   view.copy(now, ["machines", ...SMALL_LISTS]);
   view.extras = EXTRA_LISTS;

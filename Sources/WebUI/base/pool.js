@@ -1,6 +1,6 @@
 // What the pages know about the pool. Every screen draws from a PoolView: the live one, or one of an earlier moment.
 import { createContext, useContext, useLayoutEffect, useState } from "./preact.js";
-import { moves } from "./api.js";
+import { get, moves } from "./api.js";
 import { Census } from "./census.js";
 import { firstMachines } from "./first.js";
 import { watchMoves } from "./moves.js";
@@ -8,9 +8,11 @@ import { openStream } from "./stream.js";
 
 /** @type {Kind[]} */
 const KINDS = ["machines", "servers", "tasks", "rules", "repositories", "volumes", "templates"];
-/** As soon as everything is there, screens are drawn at most ten times in a second, however fast the pool changes. */
+/** As soon as the stream runs, screens are drawn at most ten times in a second, however fast the pool changes. */
 const SHORTEST_PAUSE = 100;
 const LONGEST_PICTURE = 300;
+/** @type {Listed[]} */
+const NONE = [];
 /** @param {Listed} a @param {Listed} b */
 const byName = ({ name: a = "" }, { name: b = "" }) => (a < b ? -1 : a > b ? 1 : 0);
 
@@ -30,6 +32,7 @@ export class PoolView {
   /** @type {number | null} The age of the state, in milliseconds. */ age;
   /** @type {ConnectionState} */ connection;
   /** @type {boolean} Whether all lists have arrived. */ isComplete;
+  /** @type {string | null} While the view has only the first machines: the last name that belongs to them. */ lastName;
   /** @type {string | undefined} The time of an earlier moment. */ time;
   /** @type {number | undefined} The oldest entry of the history. Only an earlier moment has it. */ firstIndex;
   /** @type {Kind[]} The lists beside servers, machines and rules that an earlier moment has. */ extras = [];
@@ -48,7 +51,7 @@ export class PoolView {
 
   clear() {
     for (const kind of KINDS) this[kind] = new Map();
-    Object.assign(this, { pool: null, index: 0, master: null, age: null, connection: "loading", isComplete: false });
+    Object.assign(this, { pool: null, index: 0, master: null, age: null, connection: "loading", isComplete: false, lastName: null });
     this.orders = {};
     this.cache.clear();
     this.census = new Census();
@@ -88,6 +91,7 @@ export class PoolView {
    */
   take(change) {
     for (const kind of KINDS) {
+      if ("lastName" in change) this.forget(kind);
       for (const document of /** @type {Listed[]} */ (change[kind] ?? [])) {
         const known = this.table(kind).get(document.id);
         if (kind === "machines") this.census.replace(document.id, this.machines.get(document.id), /** @type {API.Machine} */ (document));
@@ -100,7 +104,7 @@ export class PoolView {
         if (this[kind].delete(id)) delete this.orders[kind];
       }
     }
-    for (const field of /** @type {const} */ (["pool", "index", "master", "age", "time", "isComplete"]))
+    for (const field of /** @type {const} */ (["pool", "index", "master", "age", "time", "isComplete", "lastName"]))
       if (field in change) Object.assign(this, { [field]: change[field] });
     this.changed();
   }
@@ -113,7 +117,7 @@ export class PoolView {
         this.lastDrawn = performance.now();
         this.listeners.forEach((listener) => listener());
       },
-      this.isComplete ? Math.max(0, SHORTEST_PAUSE - (performance.now() - this.lastDrawn)) : 0,
+      this.connection === "connected" ? Math.max(0, SHORTEST_PAUSE - (performance.now() - this.lastDrawn)) : 0,
     );
   }
 
@@ -124,12 +128,17 @@ export class PoolView {
   }
 
   /**
-   * All documents of a kind, ordered by name. A list that was returned never changes.
+   * All documents of a kind, ordered by name. A list that was returned never changes. A part of the machines is no list.
    * @template {Kind} K
    * @param {K} kind
    */
   list(kind) {
-    return /** @type {Documents[K][]} */ (this.order(kind).documents);
+    return /** @type {Documents[K][]} */ (kind === "machines" && this.lastName ? NONE : this.order(kind).documents);
+  }
+
+  /** The machines up to `lastName`, or all. Only the list of machines shows a part. */
+  get firstMachines() {
+    return /** @type {API.Machine[]} */ (this.order("machines").documents);
   }
 
   /**
@@ -139,7 +148,7 @@ export class PoolView {
    */
   named(kind, name) {
     const place = name ? this.order(kind).names.get(name) : undefined;
-    return place === undefined ? undefined : this.list(kind)[place];
+    return place === undefined ? undefined : /** @type {Documents[K]} */ (this.order(kind).documents[place]);
   }
 
   /** @param {number | undefined} id */
@@ -277,14 +286,20 @@ export function arrival(answer) {
   });
 }
 
-/** Whether the machines are those of `firstMachines`. */
-let areFirst = false;
+/** Whether this tab needs more than the first machines. */
+let needsAll = false;
 
-/** @param {API.MachineList} page */
-function takeFirst(page) {
-  areFirst = true;
-  now.take({ machines: page.machines });
+/** Lets the feed read the machines and volumes that the first page has left out. */
+export function readAllMachines() {
+  if (needsAll) return;
+  needsAll = true;
+  // Otherwise `connect` or `receive` does that.
+  if (now.lastName && hasLists()) send({ command: "complete" });
 }
+
+// People will probably search or open a machine next, so the reading begins before their click.
+for (const kind of ["pointermove", "pointerdown", "keydown", "wheel"])
+  addEventListener(kind, readAllMachines, { once: true, passive: true });
 
 /** The stream begins after the first rows are on the screen, because thousands of documents would delay them. A hidden tab draws nothing. */
 const nextPicture = () =>
@@ -295,11 +310,7 @@ const nextPicture = () =>
 
 /** @param {FeedMessage} message */
 function receive({ state, change }) {
-  if (areFirst && (change?.machines || change?.isComplete)) {
-    // The stream does not know these documents, so it would not report that one is gone.
-    areFirst = false;
-    now.forget("machines");
-  }
+  if (change?.lastName && needsAll) send({ command: "complete" });
   if (change) now.take(change);
   if (state) {
     now.connection = state;
@@ -310,7 +321,7 @@ function receive({ state, change }) {
 /** @type {(message: FeedCommand) => void} */
 let stream;
 /** @param {FeedCommand} message */
-const send = (message) => (stream ??= openStream(receive, readKnown))(message);
+const send = (message) => (stream ??= openStream(receive, hasLists))(message);
 
 watchMoves(() => Boolean(now.pool?.address) && now.connection !== "signed-out");
 moves.addEventListener("move", () => send({ command: "reconnect" }));
@@ -326,10 +337,8 @@ export function useMoves() {
   return count;
 }
 
-/** @returns {KnownDocuments | undefined} */
-function readKnown() {
-  if (now.isComplete) return Object.fromEntries(KINDS.map((kind) => [kind, new Map(now.table(kind))]));
-}
+/** Only the feed sets the index. */
+const hasLists = () => now.index > 0;
 
 /** Changes with each login and log-out, so that a late answer never shows the machines of another account. */
 let login = 0;
@@ -345,10 +354,22 @@ export async function connect(features, isNew) {
   // The stream reports all problems.
   const page = isNew ? undefined : await firstMachines.catch(() => undefined);
   if (page && own === login) {
-    takeFirst(page);
+    if (page.next) readCounts(own);
+    now.take({ machines: page.machines, lastName: page.next ?? null });
     await nextPicture();
   }
-  if (own === login) send({ command: isNew ? "start" : "join", features });
+  // Without a master, the page may soon have nothing but its last known state.
+  const first = page?.next && page.meta.master && !needsAll ? page : undefined;
+  if (own === login) send({ command: isNew ? "start" : "join", features, first });
+}
+
+/**
+ * The counts of the first picture must not wait for the feed.
+ * @param {number} own
+ */
+async function readCounts(own) {
+  const pool = await get("/pool", { consistency: "stale" }).catch(() => undefined);
+  if (pool && own === login && !hasLists()) now.take({ pool });
 }
 
 export function disconnect() {

@@ -24,20 +24,21 @@ function openOwnStream(receive) {
   return (message) => {
     if (message.command === "stop") feed.stop();
     else if (message.command === "reconnect") feed.reconnect();
-    else if ("features" in message) feed.start(message.features, message.known);
+    else if (message.command === "complete") feed.readRest();
+    else if ("features" in message) feed.start(message.features, message.first);
   };
 }
 
 /**
- * Returns the function that sends a command to the feed. `receive` gets its messages, and `readKnown()` returns the documents so far.
+ * Returns the function that sends a command to the feed. `receive` gets its messages, and `hasLists()` is true after the first lists.
  *
  * Chromium does not tell workers that somebody has accepted the certificate of the pool. A worker can then only use connections that a tab
  * has opened before. So if the server answers the tab but not the worker, the tab opens a stream of its own.
  * @param {(message: FeedMessage) => void} receive
- * @param {() => KnownDocuments | undefined} readKnown
+ * @param {() => boolean} hasLists
  * @returns {(message: FeedCommand) => void}
  */
-export function openStream(receive, readKnown) {
+export function openStream(receive, hasLists) {
   if (!window.SharedWorker) return openOwnStream(receive);
   const worker = new SharedWorker(new URL("feed-worker.js", import.meta.url), { type: "module", name: "ovm" });
   const { port } = worker;
@@ -47,6 +48,8 @@ export function openStream(receive, readKnown) {
   let state = "loading";
   /** @type {Session["features"]} */
   let features;
+  /** @type {FirstPage | undefined} */
+  let first;
   /** @type {object | undefined} */
   let check;
   let isBroken = false;
@@ -68,13 +71,13 @@ export function openStream(receive, readKnown) {
       );
       if (!isAnswered && present === check) receive({ state: "lost" });
       // After a restart of the server, the worker needs a moment to connect again.
-      if (!isAnswered || (state === "lost" && readKnown() && !hasMoved)) await pause(TIMEOUT);
+      if (!isAnswered || (state === "lost" && hasLists() && !hasMoved)) await pause(TIMEOUT);
     }
     if (present !== check) return;
     port.onmessage = null;
     port.postMessage({ command: "leave" });
     own = openOwnStream(receive);
-    own({ command: "start", features, known: readKnown() });
+    own({ command: "start", features, first: hasLists() ? undefined : first });
   };
   port.onmessage = (/** @type {MessageEvent<FeedMessage>} */ { data }) => {
     // Another tab may have logged in before this one.
@@ -85,7 +88,7 @@ export function openStream(receive, readKnown) {
     // The lists arrive while the state is still "lost", and the worker does not send them again.
     if (data.change) receive({ change: data.change });
     // Without any data, only the check knows whether the server answers.
-    if (data.state && (state !== "lost" || readKnown())) receive({ state });
+    if (data.state && (state !== "lost" || hasLists())) receive({ state });
     if (state === "loading") begin(TIMEOUT);
     else if (state !== "lost") check = undefined;
     else if (!wasLost) begin(0);
@@ -103,7 +106,7 @@ export function openStream(receive, readKnown) {
       hasMoved = true;
       begin(MOVE_TIMEOUT);
     } else if ("features" in message) {
-      ({ features } = message);
+      ({ features, first } = message);
       state = "loading";
       begin(isBroken ? 0 : TIMEOUT);
     }

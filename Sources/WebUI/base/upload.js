@@ -1,6 +1,6 @@
 // The uploads of this tab. Each sends its file in pieces (tus 1.0), and goes on after a lost connection, a click on a link or a reload.
 import { Problem, fetchUntilMove, part, request } from "./api.js";
-import { now } from "./pool.js";
+import { now, readAllMachines } from "./pool.js";
 import { forgetRecord, keyOf, readCopy, readRecords, saveCopy, saveRecord } from "./upload-store.js";
 import { workChanged } from "./work.js";
 
@@ -272,6 +272,7 @@ function followTasks() {
 export function runUploads(name) {
   account = name;
   let hasResumed = false;
+  if (readRecords().length) readAllMachines();
   const resumeAll = () => {
     if (hasResumed) for (const record of readRecords()) if (record.pool === now.pool?.id && record.account === name) resume(record);
   };

@@ -11,6 +11,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { setTheme } from "../base/theme.js";
 import { machineStatus } from "../base/words.js";
 import { attempt } from "./confirmation.js";
+import { useAllMachines } from "./all-machines.js";
 import { Dialog } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
 import { SCREENS, screensFor } from "./layout.js";
@@ -239,6 +240,7 @@ export function Palette({ onClose, onLogOut, start }) {
   const [chosenId, setChosenId] = useState("");
   const { itemsOf, isReading: isReadingObjects } = useObjects(text, view, session);
   const manual = useManualHits(text, MOST_OF_MANUAL);
+  useAllMachines(true);
   const isReading = isReadingObjects || manual.state === "reading";
   const entries = [...entriesFor(text, view, session, itemsOf, onLogOut), ...manualEntries(manual.hits)];
   const chosen = Math.max(0, entries.findIndex(({ id }) => id === chosenId));
@@ -298,8 +300,9 @@ export function Palette({ onClose, onLogOut, start }) {
           </li>
         `)}
       </ul>
-      ${!entries.length && isReading && html`<p class="nothing">Searching …</p>`}
-      ${!entries.length && !isReading && html`
+      ${view.lastName && html`<p class="nothing" role="status">Reading all machines and disks …</p>`}
+      ${!entries.length && isReading && !view.lastName && html`<p class="nothing">Searching …</p>`}
+      ${!entries.length && !isReading && !view.lastName && html`
         <p class="nothing">
           Nothing matches. Type a name, an IP or MAC address, a setting, a subject of the manual, or a command such as “stop web01”.
         </p>

@@ -170,10 +170,13 @@ class Row extends Component {
 /**
  * The drawing of a column must have no state of its own, because another item can get its elements.
  * `revision`: changes if the rows must be drawn again although their items are the same.
+ * `total`: the number of rows, if `items` has only the first ones. `onMissing` is called when another row comes near the window.
  * With `selection` and `onSelect`, each row has a box. The keys up and down move through the rows, and the space bar selects.
  * @param {object} props
  * @param {string} props.label
  * @param {Listed[]} props.items
+ * @param {number} [props.total]
+ * @param {() => void} [props.onMissing]
  * @param {Column<Listed>[]} props.columns
  * @param {string} [props.order]
  * @param {(order: string) => void} [props.onOrder]
@@ -186,6 +189,8 @@ class Row extends Component {
 export function WindowOfRows({
   label,
   items,
+  total = items.length,
+  onMissing,
   columns: allColumns,
   order,
   onOrder,
@@ -200,7 +205,10 @@ export function WindowOfRows({
   const isNarrow = useNarrow();
   const height = isNarrow ? narrowHeight : rowHeight;
   const columns = useFittingColumns(body, allColumns, Boolean(selection), isNarrow);
-  const [first, last] = useWindowOfRows(body, items.length, height);
+  const [first, last] = useWindowOfRows(body, total, height);
+  const isPart = items.length < total;
+  const isMissing = isPart && last > items.length;
+  useEffect(() => void (isMissing && onMissing?.()), [isMissing]);
   const [active, setActive] = useState(0);
   const lastClicked = useRef(0);
 
@@ -255,7 +263,7 @@ export function WindowOfRows({
     event.stopPropagation();
   };
   const isAll =
-    selection && items.length > 0 && selection.size >= items.length && items.every((item) => selection.has(item.id));
+    selection && !isPart && items.length > 0 && selection.size >= items.length && items.every((item) => selection.has(item.id));
 
   const shown = items.slice(first, last);
   const elements = useRef(new Map());
@@ -266,7 +274,7 @@ export function WindowOfRows({
       style=${{ "--columns": [...(selection ? [`${BOX}px`] : []), ...columns.map(trackOf)].join(" ") }}
       role="table"
       aria-label=${label}
-      aria-rowcount=${items.length + 1}>
+      aria-rowcount=${total + 1}>
       <div role="rowgroup" class="rows-head">
         <div role="row">
           ${selection && html`
@@ -275,6 +283,7 @@ export function WindowOfRows({
                 type="checkbox"
                 aria-label="Select all"
                 checked=${isAll}
+                disabled=${isPart}
                 onChange=${() => onSelect?.(isAll ? new Set() : new Set(items.map(idOf)))}
               />
             </div>
@@ -286,7 +295,7 @@ export function WindowOfRows({
         role="rowgroup"
         class="rows-body"
         ref=${body}
-        style=${{ height: `${items.length * height}px` }}
+        style=${{ height: `${total * height}px` }}
         onKeyDown=${press}
         onPointerDown=${(event) => (pressed.current = rowOf(event))}
         onClickCapture=${checkClick}

@@ -4,11 +4,12 @@ import { act, allows, countAllowed, resultsOf, useRequests } from "../base/actio
 import { addressFinder } from "../base/addresses.js";
 import { getAll, presentReason, withReason } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
-import { usePool } from "../base/pool.js";
+import { readAllMachines, usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { useProcessorShares } from "../base/usage.js";
 import { count, digits, machineStatus, needsAttention } from "../base/words.js";
+import { MachinesLoading, useAllMachines } from "../components/all-machines.js";
 import { Button, Empty, Heading, IconButton, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Icon } from "../components/icon.js";
@@ -35,6 +36,24 @@ const ORDERS = {
 };
 /** @type {MachineAction[]} */
 const BULK = ["start", "stop", "reboot", "pause", "unpause", "suspend", "resume", "migrate", "reset-status"];
+
+/**
+ * The number of all machines, and of those for each of the `STATUSES`. Undefined until it is known.
+ * @param {PoolView} view
+ * @returns {Record<string, number> | undefined}
+ */
+function countsOf(view) {
+  /** @param {(test: (machine: MachineState) => boolean) => number} countIf */
+  const counted = (countIf) => Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, countIf(test)]));
+  if (!view.lastName)
+    return view.isComplete || view.machines.size ? { ...counted((test) => view.census.count(test)), all: view.machines.size } : undefined;
+  if (!view.pool) return undefined;
+  // The view has only the first machines, so the pool counts.
+  const { total, byStatus, waitingForDisks = 0, needingAttention = 0 } = view.pool.machines;
+  const statuses = /** @type {Array<[API.Machine["status"], number]>} */ (Object.entries(byStatus));
+  const plain = counted((test) => statuses.reduce((sum, [status, number]) => sum + (test({ status }) ? number : 0), 0));
+  return { ...plain, all: total, running: plain.running - waitingForDisks, attention: needingAttention };
+}
 
 /**
  * The machines come ordered by name, so that order needs no work.
@@ -177,14 +196,18 @@ export function MachinesScreen() {
   // Until the answer is there, no machine matches. Otherwise an action could reach machines without the tag.
   const tagged = filter.tag ? (found?.tag === filter.tag ? found.ids : NONE) : undefined;
 
-  const all = view.list("machines");
+  const isFiltered = filter.text || filter.server || filter.status || filter.tag;
+  const needsAll = Boolean(isFiltered) || order !== "name" || view.isPast || Boolean(view.lastName && !view.machines.size);
+  useAllMachines(needsAll);
+  const isWaiting = needsAll && Boolean(view.lastName);
+  const all = needsAll ? view.list("machines") : view.firstMachines;
   const { shareOf, version } = useProcessorShares(session.features.includes("usage") && !view.isPast);
   const matching = useMemo(() => select(all, { ...filter, tagged }), [all, location.search, tagged]);
   const shown = useMemo(
     () => inOrder(matching, order, { ...ORDERS, cpu: (machine) => shareOf(machine) ?? -1 }),
     [matching, order, order.endsWith("cpu") && version],
   );
-  const counts = Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, view.census.count(test)]));
+  const counts = countsOf(view);
   const canAct = mayAct(session, "user") && !view.isPast;
   const [chosenIds, chooseColumns] = useChosenColumns();
   const offered = useMemo(() => machineColumns({ shareOf, isPast: view.isPast }), [view.isPast]);
@@ -195,15 +218,11 @@ export function MachinesScreen() {
   // A machine that the filter hides does not count as selected.
   const chosen = useMemo(() => (selection.size ? shown.filter((machine) => selection.has(machine.id)) : []), [shown, selection]);
   const keepSelected = (/** @type {API.Machine[]} */ machines) => setSelection(new Set(machines.map((machine) => machine.id)));
-  const isFiltered = filter.text || filter.server || filter.status || filter.tag;
 
   return html`
     <${Heading}
       title="Machines"
-      note=${
-        (view.isComplete || all.length > 0) &&
-        (isFiltered ? `${digits(shown.length)} of ${count(all.length, "machine")}` : count(all.length, "machine"))
-      }>
+      note=${counts && `${isFiltered && !isWaiting ? `${digits(shown.length)} of ` : ""}${count(counts.all, "machine")}`}>
       ${canAct && html`
         <a class="button primary" href="/ui/new-machine">
           <${Icon} name="plus" size=${16} />
@@ -224,10 +243,10 @@ export function MachinesScreen() {
       </label>
       <div class="chips" role="group" aria-label="Status">
         <button type="button" aria-pressed=${!filter.status} onClick=${() => setQuery({ status: "" })}>
-          All <b>${(view.isComplete || all.length > 0) && digits(all.length)}</b>
+          All <b>${counts && digits(counts.all)}</b>
         </button>
         ${Object.entries(STATUSES)
-          .filter(([id]) => counts[id] || filter.status === id)
+          .filter(([id]) => counts?.[id] || filter.status === id)
           .map(([id, [word]]) => html`
             <button
               key=${id}
@@ -235,7 +254,7 @@ export function MachinesScreen() {
               class=${id}
               aria-pressed=${filter.status === id}
               onClick=${() => setQuery({ status: filter.status === id ? "" : id })}>
-              ${word} <b>${digits(counts[id])}</b>
+              ${word} <b>${counts && digits(counts[id])}</b>
             </button>
           `)}
       </div>
@@ -260,9 +279,12 @@ export function MachinesScreen() {
     </div>
     <${ProblemBox} problem=${filter.tag && problem} />
     ${canAct && html`<${BulkBar} chosen=${chosen} onEnd=${keepSelected} />`}
+    ${isWaiting && html`<${MachinesLoading} />`}
     <${Table}
       label="Machines"
       items=${shown}
+      total=${view.lastName ? Math.max(counts?.all ?? 0, shown.length + 1) : undefined}
+      onMissing=${readAllMachines}
       columns=${columns}
       order=${order}
       onOrder=${(next) => setQuery({ sort: next === "name" ? "" : next })}

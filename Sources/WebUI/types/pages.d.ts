@@ -48,7 +48,6 @@ interface Documents {
 type Kind = keyof Documents;
 /** A document of any kind. Tasks have no name. */
 type Listed = { id: number; name?: string };
-type KnownDocuments = { [K in Kind]?: Map<number, Listed> };
 
 /** A message of GET /v1/watch. The pages make such messages from lists, too. `age` is in milliseconds. */
 type Change = { [K in Kind]?: Documents[K][] } & {
@@ -59,12 +58,15 @@ type Change = { [K in Kind]?: Documents[K][] } & {
   age?: number | null;
   time?: string;
   isComplete?: boolean;
+  /** With this key, the lists replace all known ones. A name: the machines after it are missing, and so are the volumes. */
+  lastName?: string | null;
 };
 type ConnectionState = "loading" | "connected" | "lost" | "signed-out";
+type FirstPage = Answer<"GET", "/vms">;
 type FeedMessage = { state?: ConnectionState; change?: Change };
 type FeedCommand =
-  | { command: "start" | "join"; features: Session["features"]; known?: KnownDocuments }
-  | { command: "stop" | "leave" | "reconnect" };
+  | { command: "start" | "join"; features: Session["features"]; first?: FirstPage }
+  | { command: "stop" | "leave" | "reconnect" | "complete" };
 
 // Parts of screens
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The pages in front of an imagined pool: 64 servers, 10,000 machines, 200 changes a second. It measures the pages alone."""
 import argparse
+import collections
 import itertools
 import json
 import random
@@ -66,10 +67,14 @@ class ImaginedPool:
         free = {"memoryMiB": 5760000, "virtualCPUs": 19200, "networkKbps": 960000000}
         self.pool = {"id": "0", "name": "large", "capacity": {"memoryMiB": 32768000, "virtualCPUs": 32768, "networkKbps": 1280000000}, "free": free,
                      "authority": "0", "formatVersion": 1, "time": "2026-01-01T00:00:00Z",
-                     "servers": {"total": 64, "reachable": 64, "inMaintenance": 0}, "machines": {"total": machines, "byStatus": {}},
+                     "servers": {"total": 64, "reachable": 64, "inMaintenance": 0},
                      "settings": {"changedAt": 1, "overcommitRatio": 4, "voterLimit": 5, "voterReplacementSeconds": 600}}
         self.lists = {"machines": [machine(number, self.chance) for number in range(1, machines + 1)], "servers": [imagined_server(number) for number in range(1, 65)], "tasks": [], "rules": []} | STORAGE
         self.lists["machines"].sort(key=lambda document: document["name"])
+
+    def summary(self):
+        statuses = collections.Counter(document["status"] for document in self.lists["machines"])
+        return self.pool | {"machines": {"total": len(self.lists["machines"]), "byStatus": statuses}}
 
     def answer(self, address):
         path, query = urlsplit(address).path, parse_qs(urlsplit(address).query)
@@ -78,14 +83,15 @@ class ImaginedPool:
         kind = kind if kind in self.lists else None
         if kind is None:
             return self.single(path.split("/")[2:]) | META
-        start, documents = int(query.get("after", ["0"])[0]), self.lists[kind]
-        rest = {"next": str(start + 1000)} if start + 1000 < len(documents) else {}
-        return {kind: documents[start:start + 1000]} | rest | META
+        following = [document for document in self.lists[kind] if document["name"] > query.get("after", [""])[0]]
+        page = following[:int(query.get("limit", ["1000"])[0])]
+        rest = {"next": page[-1]["name"]} if len(page) < len(following) else {}
+        return {kind: page} | rest | META
 
     def single(self, parts):
         match parts:
             case ["pool"]:
-                return self.pool
+                return self.summary()
             case ["vms", name]:
                 found = next((document for document in self.lists["machines"] if document["name"] == name), {})
                 return found | {"configuration": "vnc = 0", "configurationVersion": "1"}
@@ -121,7 +127,7 @@ class ImaginedPool:
             changed = self.chance.sample(self.lists["machines"], int(self.changesPerSecond * BATCH))
             for document in changed:
                 document["status"] = self.chance.choice(["Running", "Paused"]) if document.get("server") else "PoweredOff"
-            pool = {"pool": self.pool | {"alertsChangedAt": index}} if self.changesAlerts else {}
+            pool = {"pool": self.summary() | {"alertsChangedAt": index}} if self.changesAlerts else {}
             yield {"index": index, "master": "xen01", "age": 0, "machines": changed} | pool
             time.sleep(BATCH)
 

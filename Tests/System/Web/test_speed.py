@@ -2,7 +2,9 @@
 
 `Tests/System/Benchmarks/pages.py` measures how long each step takes."""
 import pytest
+from playwright.sync_api import expect
 
+from api_schema import checked
 from conftest import ImaginedPool, Screen
 
 # A row has 22 elements, and the window has room for 15 rows.
@@ -39,6 +41,15 @@ STEPS = {
     "pool": ("document.querySelector('nav a').click()", "document.querySelector('.pool-picture')"),
     "machines": ("document.querySelector('nav li:nth-child(2) a').click()", "document.querySelector('[data-row=\"0\"]')"),
 }
+# The tab gets a feed of its own, whose requests a test can see and hold. `report` is its stream.
+OWN_STREAM = """delete window.SharedWorker;
+window.EventSource = class {
+  constructor() {
+    window.report = (change) => this.onmessage({ data: JSON.stringify({ index: 2, master: "xen01", age: 0, ...change }) });
+    this.pulses = setInterval(report, 100);
+  }
+  close() { clearInterval(this.pulses); }
+};"""
 
 
 @pytest.fixture(scope="module")
@@ -61,4 +72,73 @@ def test_only_what_is_in_view_is_drawn(browser, large):
     context.close()
     print("elements:", elements)
     assert max(elements.values()) < MOST_ELEMENTS, elements
+    screen.check()
+
+
+@pytest.fixture
+def beginning(browser, large):
+    """The list of the large pool. Returns its tab, and the requests for long lists, which wait until the test lets them go on."""
+    context = browser.new_context(viewport={"width": 1360, "height": 860})
+    context.add_init_script(OWN_STREAM)
+    screen, held = Screen(context, large.address), []
+    screen.page.route(lambda url: "/v1/volumes?" in url or "/v1/vms?" in url and "limit=1000" in url, lambda route: held.append(route))
+    expect(screen.open("vms").locator(".connection.live")).to_be_visible()
+    yield screen, held
+    context.close()
+
+
+def test_the_first_page_is_live_with_counts_and_one_screenful(beginning, large):
+    screen, held = beginning
+    page = screen.page
+    machines = page.request.get(f"{large.address}v1/vms").json()["machines"]
+    pool = page.request.get(f"{large.address}v1/pool").json()
+    expect(page.locator(".heading .note")).to_have_text("10,000 machines")
+    expect(page.get_by_label("Select all")).to_be_disabled()
+
+    counts = {"total": 9999, "byStatus": {"Running": 9000, "PoweredOff": 990, "Error": 9}, "waitingForDisks": 5, "needingAttention": 20}
+    renamed = [machines[0] | {"name": "zebra"}, machines[500] | {"name": "aardvark"}]
+    change = {"machines": renamed, "gone": {"machines": [machines[1]["id"], machines[600]["id"]]}}
+    page.evaluate("(change) => report(change)", change | {"pool": checked("GET /v1/pool", 200, pool | {"machines": counts})})
+
+    expect(page.locator(".chips button")).to_have_text(["All 9,999", "Running 8,995", "Off 990", "Needs attention 20"])
+    expect(page.locator("[data-row='0'] .cell-name")).to_have_text("aardvark")
+    expect(page.locator("[data-row='1'] .cell-name")).to_have_text(machines[2]["name"])
+    assert not held
+
+    page.evaluate(TYPE.format("a"))
+    expect(page.get_by_text("Reading all machines")).to_be_visible()
+    expect(page.locator("[data-row]")).to_have_count(0)
+    expect(page.locator(".heading .note")).to_have_text("9,999 machines")
+
+    # These pages are older than the stream: they have the former names, and the deleted machines.
+    page.unroute_all()
+    page.evaluate(TYPE.format(""))
+    expect(page.get_by_label("Select all")).to_be_enabled()
+    expect(page.locator(".heading .note")).to_have_text("9,998 machines")
+    page.evaluate(TYPE.format("zebra"))
+    expect(page.locator(".heading .note")).to_have_text("1 of 9,998 machines")
+    screen.check()
+
+
+@pytest.mark.parametrize("step", ["sort", "palette", "pool"])
+def test_nothing_else_is_computed_from_the_first_machines(beginning, step):
+    screen, _ = beginning
+    page = screen.page
+
+    page.evaluate(STEPS[step][0])
+
+    expect(page.get_by_text("Reading all machines")).to_be_visible()
+    page.unroute_all()
+    expect(page.get_by_text("Reading all machines")).to_be_hidden()
+    page.wait_for_function(STEPS[step][1])
+    screen.check()
+
+
+def test_scrolling_reads_the_other_machines(beginning):
+    screen, _ = beginning
+    screen.page.unroute_all()
+
+    screen.page.evaluate(STEPS["scroll"][0])
+
+    screen.page.wait_for_function(STEPS["scroll"][1])
     screen.check()
