@@ -157,15 +157,15 @@ class Client:
             self.connection.close()
 
 
-def fill(pool, total):
-    """Creates machines until the pool has so many. Returns the number of new ones."""
+def fill(pool, total, **fields):
+    """Creates machines until the pool has so many, with these further fields in each request. Returns the number of new ones."""
     machines = total - pool.ask("GET", "/v1/pool")["machines"]["total"]
 
     def create(numbers):
         client = Client(pool)
         for number in numbers:
             kind = ("web", "db", "app", "build")[number % 4]
-            client.send("POST", "/v1/vms", {"configuration": f"name = '{kind}{number:05}'\nmemory = 64\n"})
+            client.send("POST", "/v1/vms", {"configuration": f"name = '{kind}{number:05}'\nmemory = 64\n"} | fields)
 
     threads = [threading.Thread(target=create, args=(range(start, machines, 8),)) for start in range(8)]
     for thread in threads:

@@ -1,18 +1,21 @@
 #!/usr/bin/env python3
-"""Measures the web UI in Chromium: 10,000 virtual machines in a real pool, and 200 changes in a second.
+"""Measures the web UI in Chromium: 5,000 virtual machines in a real pool, and 200 changes in a second.
 
-usage: pages.py PROGRAM [--machines 10000] [--changes 200] [--repeats 7] [--json FILE]
+usage: pages.py PROGRAM [--machines 5000] [--changes 200] [--repeats 7] [--only-ratios] [--json FILE]
+
+The first steps take turns with a pool of 100 machines, which gives the ratios. No pointer moves there, so the page reads the other machines
+only when it opens one.
 
 Each figure is the time from a click or a key until the next picture that shows its effect. Three agents, the browser and the client that makes the
 changes share this computer, so look at the column "others" of the other benchmarks before you compare two runs.
 """
-import argparse, json, os, re, statistics, sys, tempfile, threading, time
+import argparse, contextlib, json, os, re, statistics, sys, tempfile, threading, time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE), str(HERE.parent / "Web")]
 import bench  # noqa: E402
-from conftest import Screen, eventually, launch  # noqa: E402
+from conftest import Screen, launch  # noqa: E402
 from playwright.sync_api import sync_playwright  # noqa: E402
 from test_screens import FOLLOW  # noqa: E402
 from test_speed import MEASURE, STEPS, TIMEOUT  # noqa: E402
@@ -20,11 +23,14 @@ from test_speed import MEASURE, STEPS, TIMEOUT  # noqa: E402
 # Each client waits for its answer. A few of them would not keep the rate while the browser uses the processors.
 CHANGERS = 10
 # Playwright's own way to wait adds its scripts to the new page first, which takes longer than some steps. So the page itself takes the time.
-FIRST_ROW = """() => {
+FIRST_PAGE = """(total) => {
+  const isThere = () => document.querySelector("[data-row='0']") && document.querySelector(".heading .note")?.textContent === total;
   const look = () => requestAnimationFrame(() =>
-    document.querySelector("[data-row='0']") ? requestAnimationFrame(() => console.info(`first row ${performance.now()}`)) : look());
+    isThere() ? requestAnimationFrame(() => console.info(`first page ${performance.now()}`)) : look());
   look();
 }"""
+SMALL_POOL = 100
+GOALS = {"first page": 2, "back to the list": 2}
 
 
 def change(pool, machines, rate, first, end):
@@ -93,72 +99,107 @@ def moments(page, pool, repeats):
             yield name, typed(".time-bar input", at), shown()
 
 
-def measure(pool, options):
-    with sync_playwright() as playwright:
-        browser = launch(playwright)
+class Site:
+    """A pool with so many machines, and a tab that is logged in."""
+
+    def __init__(self, pool, browser, total, rate):
+        self.pool, self.total, self.rate = pool, total, rate
+        self.created = bench.fill(pool, total)
+        self.changes, self.seconds = [], 0
+        self.address = pool.url(False) + "/"
         context = browser.new_context(viewport={"width": 1360, "height": 860}, ignore_https_errors=True)
-        address = pool.url(False) + "/"
         name, password = re.search(r"name: +(\S+)\n +password: +(\S+)", pool.story).groups()
-        answer = context.request.post(f"{address}v1/session", data={"name": name, "password": password})
+        answer = context.request.post(f"{self.address}v1/session", data={"name": name, "password": password})
         if not answer.ok:
             sys.exit(answer.text())
-        screen = Screen(context, address)
-        page, times = screen.page, {name: [] for name in ["first page", *STEPS]}
-        page.add_init_script(f"({FIRST_ROW})()")
+        self.page = Screen(context, self.address).page
+        self.page.add_init_script(f"({FIRST_PAGE})('{total:,} machines')")
 
-        def shown():
-            """The number of machines in the heading. The demonstration has some machines too."""
-            return page.text_content(".heading .note").split()[0]
+    @contextlib.contextmanager
+    def in_use(self):
+        """Changes machines meanwhile. Afterwards the pool and the tab are quiet, and leave the processors to the other pool."""
+        end, began = threading.Event(), time.monotonic()
 
-        for _ in range(options.repeats):
-            with page.expect_console_message(lambda message: message.text.startswith("first row"), timeout=60000) as message:
-                page.goto(f"{address}ui/vms")
-            times["first page"].append(float(message.value.text.split()[2]))
-            # Otherwise the server would still create the lists of the former page during the next measurement.
-            eventually(lambda: int(shown().replace(",", "")) >= options.machines, 60)
-        total = shown()
-        for _ in range(options.repeats):
-            for name, (act, test) in STEPS.items():
-                times[name].append(page.evaluate(MEASURE, {"act": act, "test": test.replace("10,000", total), "limit": TIMEOUT}))
-        for steps in [*(other_screens(page, turn) for turn in range(options.repeats)), moments(page, pool, options.repeats)]:
+        def run(number):
+            self.changes.append(change(self.pool, self.created, self.rate / CHANGERS, number * self.created // CHANGERS, end))
+
+        changers = [threading.Thread(target=run, args=(number,)) for number in range(CHANGERS)]
+        for changer in changers:
+            changer.start()
+        try:
+            yield
+        finally:
+            end.set()
+            for changer in changers:
+                changer.join()
+            self.seconds += time.monotonic() - began
+            self.page.goto("about:blank")
+
+    def open_list(self):
+        with self.page.expect_console_message(lambda message: message.text.startswith("first page"), timeout=TIMEOUT) as message:
+            self.page.goto(f"{self.address}ui/vms")
+        return float(message.value.text.split()[2])
+
+    def time(self, act, test):
+        return self.page.evaluate(MEASURE, {"act": act, "test": test.replace("10,000", f"{self.total:,}"), "limit": TIMEOUT})
+
+    def first_steps(self):
+        with self.in_use():
+            first = self.open_list()
+            self.page.wait_for_selector(".connection.live", timeout=TIMEOUT)
+            machine = self.time(*STEPS["open a machine"])
+            return {"first page": first, "first machine": machine, "back to the list": self.time(*STEPS["back"])}
+
+
+def measure_ratios(small, large, options):
+    # The first turn only fills the caches of the browser.
+    turns = [[site.first_steps() for site in (small, large)] for _ in range(options.repeats + 1)][1:]
+    medians = {name: [statistics.median(turn[place][name] for turn in turns) for place in (0, 1)] for name in turns[0][0]}
+    return {name: {"small": round(few, 1), "large": round(many, 1), "ratio": round(many / few, 2)} for name, (few, many) in medians.items()}
+
+
+def measure_steps(site, options):
+    times = {}
+    with site.in_use():
+        site.open_list()
+        lists = ((name, *step) for _ in range(options.repeats) for name, step in STEPS.items())
+        screens = (other_screens(site.page, turn) for turn in range(options.repeats))
+        for steps in [lists, *screens, moments(site.page, site.pool, options.repeats)]:
             for name, act, test in steps:
-                times.setdefault(name, []).append(page.evaluate(MEASURE, {"act": act, "test": test, "limit": TIMEOUT}))
-        browser.close()
-        return {name: {"median": round(statistics.median(found), 1), "worst": round(max(found), 1)} for name, found in times.items()}
+                times.setdefault(name, []).append(site.time(act, test))
+    return {name: {"median": round(statistics.median(found), 1), "worst": round(max(found), 1)} for name, found in times.items()}
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
-    parser.add_argument("--machines", type=int, default=10000)
+    parser.add_argument("--machines", type=int, default=5000)
     parser.add_argument("--changes", type=int, default=200)
     parser.add_argument("--repeats", type=int, default=7)
+    parser.add_argument("--only-ratios", action="store_true", help="the other steps need 5,000 machines")
     parser.add_argument("--json")
     options = parser.parse_args()
-    pool = bench.Pool(os.path.abspath(options.program), tempfile.mkdtemp(prefix="ovm-bench-"))
-    end = threading.Event()
-    try:
-        machines = bench.fill(pool, options.machines)
-        made = []
-        changers = [threading.Thread(target=lambda first=first: made.append(change(pool, machines, options.changes / CHANGERS, first, end)))
-                    for first in (number * machines // CHANGERS for number in range(CHANGERS))]
-        began = time.monotonic()
-        for changer in changers:
-            changer.start()
-        try:
-            times = measure(pool, options)
-        finally:
-            end.set()
-            for changer in changers:
-                changer.join()
-        rate = sum(made) / (time.monotonic() - began)
-        print(f"{options.machines:,} virtual machines, {rate:.0f} changes per second")
-        for name, found in times.items():
-            print(f"{name:<20} median {found['median']:>7.1f} ms   worst {found['worst']:>7.1f} ms")
-        if options.json:
-            json.dump({"changesPerSecond": rate, "milliseconds": times}, open(options.json, "w"), indent=2)
-    finally:
-        pool.stop()
+    with contextlib.ExitStack() as stack:
+        browser = launch(stack.enter_context(sync_playwright()))
+        stack.callback(browser.close)
+        sites = []
+        for total in (SMALL_POOL, options.machines):
+            pool = bench.Pool(os.path.abspath(options.program), stack.enter_context(tempfile.TemporaryDirectory(prefix="ovm-bench-")))
+            stack.callback(pool.stop)
+            sites.append(Site(pool, browser, total, options.changes))
+        ratios = measure_ratios(*sites, options)
+        times = {} if options.only_ratios else measure_steps(sites[1], options)
+    rates = [sum(site.changes) / site.seconds for site in sites]
+    for site, rate in zip(sites, rates):
+        print(f"{site.total:,} virtual machines, {rate:.0f} changes per second")
+    for name, found in ratios.items():
+        goal = f" (goal: at most {GOALS[name]})" if name in GOALS else ""
+        print(f"{name:<20} {found['large']:>7.1f} ms against {found['small']:>7.1f} ms with {SMALL_POOL}: {found['ratio']:.2f}{goal}")
+    for name, found in times.items():
+        print(f"{name:<20} median {found['median']:>7.1f} ms   worst {found['worst']:>7.1f} ms")
+    if options.json:
+        with open(options.json, "w") as file:
+            json.dump({"changesPerSecond": rates[1], "ratios": ratios, "milliseconds": times}, file, indent=2)
 
 
 if __name__ == "__main__":
