@@ -82,8 +82,8 @@ class Pool(System):
         self.token, self.servers = pool["token"], pool["servers"]
         self.context = ssl.create_default_context(cafile=self.servers[0]["data"] + "/certificates/authority.pem")
         self.context.check_hostname = False
-        # Otherwise the limits would be measured.
-        self.restart(requestsPerSecond=1_000_000, storageMebibytesPerSecond=1_000_000)
+        # Otherwise the limit for requests would be measured.
+        self.restart(requestsPerSecond=1_000_000)
         self.ask("POST", "/v1/vms", {"configuration": "name = 'bench'\nmemory = 64\n"})
 
     def restart(self, **settings):

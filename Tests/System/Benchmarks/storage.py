@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Measures the storage of a pool of three real agents on XFS, and the usual tools in the same run.
+"""Measures the storage of a pool of three real agents, and the usual tools in the same run.
 
-usage: storage.py OVM [--gibibytes 10] [--mebibytes 512] [--repeats 3] [--folder /var/tmp] [--json FILE]
+usage: storage.py OVM [--gibibytes 10] [--mebibytes 512] [--repeats 3] [--folder /var/tmp] [--only-copies] [--json FILE]
 
---gibibytes is the size of the template, and --mebibytes that of each image and upload. The repository is a new XFS file system on a loop
-device in --folder, which needs 48 GiB with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
+--gibibytes is the size of the template, and --mebibytes that of each image and upload. Templates and imports that share blocks are measured
+on XFS, and full copies on ext4. --only-copies leaves out XFS. The file systems are new, on loop devices in --folder, which needs 48 GiB
+with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
 
-All programs take turns. The pool's results are on the disk when they count. Those of `qemu-img convert` alone are only in memory, so the
-table also has it with `sync`. The pool's speed limit is off, except for the rows about a running machine. Prints a table, and writes it as
-JSON with --json.
+All programs take turns, and the storage has its default settings. The pool's results are on the disk when they count. Those of `cp` and
+`qemu-img convert` are only in memory, unless the table names `sync`. Prints a table, and writes it as JSON with --json.
 """
 import argparse, contextlib, http.client, json, mmap, os, random, shutil, signal, socket, statistics, subprocess, sys, tempfile, threading
 import time, urllib.parse
@@ -43,16 +43,17 @@ def fill(path, mebibytes):
 
 
 class FileSystem:
-    """An XFS file system on a loop device."""
+    """A file system on a loop device."""
 
-    def __init__(self, folder, mebibytes):
-        self.path, image = f"{folder}/xfs", f"{folder}/xfs.image"
+    def __init__(self, folder, mebibytes, kind="xfs"):
+        self.path, image = f"{folder}/{kind}", f"{folder}/{kind}.image"
         if shutil.disk_usage(folder).free < mebibytes * MEBIBYTE:
             sys.exit(f"{folder} needs {mebibytes / 1024:.0f} GiB of free space. Name another folder with --folder, or a smaller template.")
         os.mkdir(self.path)
         with open(image, "wb") as file:
             file.truncate(mebibytes * MEBIBYTE)
-        run("mkfs.xfs", "-q", image)
+        # ext4 would fill its tables during the measurement.
+        run(f"mkfs.{kind}", "-q", *(["-E", "lazy_itable_init=0,lazy_journal_init=0"] if kind == "ext4" else []), image)
         run("mount", "-o", "loop", image, self.path)
         # Otherwise Linux would keep each block twice, which it does not with a real disk.
         run("losetup", "--direct-io=on", subprocess.check_output(["findmnt", "-no", "SOURCE", self.path], text=True).strip())
@@ -94,19 +95,21 @@ class Guest:
         fill(path, self.MEBIBYTES)
 
     def waits(self, work):
-        """Writes 200 times a second during the work. Returns the milliseconds from the time when each write was due until its end."""
+        """Writes up to 200 times a second during the work. Returns the milliseconds of each write."""
         os.sync()
         # A disk can be busy with the work before, although `sync` has ended.
         time.sleep(3)
         file, block, found = os.open(self.path, os.O_WRONLY | os.O_DIRECT | os.O_DSYNC), mmap.mmap(-1, 4096), []
-        worker, due = threading.Thread(target=work), time.monotonic()
+        worker = threading.Thread(target=work)
         worker.start()
-        while worker.is_alive() or due < time.monotonic() - 0.005:
-            time.sleep(max(0, due - time.monotonic()))
-            os.pwrite(file, block, random.randrange(self.MEBIBYTES * 256) * 4096)
-            found.append((time.monotonic() - due) * 1000)
-            due += 0.005
-        os.close(file)
+        try:
+            while worker.is_alive():
+                begin = time.monotonic()
+                os.pwrite(file, block, random.randrange(self.MEBIBYTES * 256) * 4096)
+                found.append((time.monotonic() - begin) * 1000)
+                time.sleep(max(0, begin + 0.005 - time.monotonic()))
+        finally:
+            os.close(file)
         return found
 
 
@@ -220,6 +223,162 @@ class Contest:
         os.remove(f"{self.web.root}/{name}")
 
 
+class Copies:
+    """The commands that copy all data of a disk, on ext4, and the plain tools for the same work."""
+
+    def __init__(self, pool, disk, options):
+        self.pool, self.options, self.number = pool, options, 0
+        self.files = f"{disk.path}/files"
+        for name in "files", "plain", "second", "target":
+            os.mkdir(f"{disk.path}/{name}")
+        for name in "plain", "second":
+            pool.ask("POST", "/v1/repositories", {"name": name, "path": f"{disk.path}/{name}"})
+            pool.ask("PATCH", f"/v1/repositories/{name}", {"overcommitPercent": 10000})
+            bench.wait("a repository", lambda: len(pool.ask("GET", f"/v1/repositories/{name}")["servers"]) == len(pool.servers))
+        self.target = f"{disk.path}/target"
+        self.ovm("vm", "create", "source", "--memory", "64M", "--disk", f"{options.mebibytes}M", "--repository", "plain")
+        self.raw = self.path("source-disk1")
+        # No two blocks are equal, because restic would store a repeated one only once.
+        with open(self.raw, "r+b") as file:
+            for _ in range(options.mebibytes):
+                file.write(os.urandom(MEBIBYTE // 2).hex().encode())
+
+    def ovm(self, *words):
+        run(self.pool.program, *words, "--pool", f"{self.pool.folder}/pool.json")
+
+    def path(self, volume):
+        return self.pool.ask("GET", f"/v1/volumes/{volume}")["path"]
+
+    def name(self):
+        self.number += 1
+        return f"copy{self.number}"
+
+    def file(self):
+        return f"{self.files}/{self.name()}"
+
+    def copied(self, source):
+        copy = self.file()
+        run("cp", source, copy)
+        return copy
+
+    def converted(self, source, kind, target, *options):
+        image = self.file()
+        run("qemu-img", "convert", "-f", kind, "-O", target, *options, source, image)
+        return image
+
+    def imported(self, image):
+        self.ovm("disk", "import", image, "--name", self.name(), "--repository", "plain")
+
+    def exported(self, kind):
+        self.ovm("vm", "export", "source", "--format", kind, "--repository", "plain", "--to", f"{self.file()}.{kind}")
+
+    def cloned(self):
+        self.ovm("disk", "clone", "source-disk1", self.name(), "--repository", "plain")
+
+    def moved(self):
+        self.ovm("disk", "move", "source-disk1", "--to", "second" if "/plain/" in self.raw else "plain")
+        self.raw = self.path("source-disk1")
+
+    def newest(self, ending=""):
+        return f"{self.files}/copy{self.number}{ending}"
+
+    def row(self, what, own, rival, other, goal):
+        """The pool has the last turn, so its last result can be checked."""
+        found = compare(self.options.repeats, other=other, ovm=own)
+        ratio = found["ovm"] / found["other"]
+        return row(what, "s", found["ovm"], rival, found["other"], f"{ratio:.2f}, at most {goal}", ratio <= goal)
+
+    def tidy(self):
+        """Frees the space of the rows so far."""
+        for volume in self.pool.ask("GET", "/v1/volumes")["volumes"]:
+            if volume["name"].startswith("copy"):
+                self.ovm("iso" if volume["kind"] == "iso" else "disk", "delete", volume["name"])
+        for name in "plain", "second":
+            self.ovm("storage", "empty-bin", name)
+        shutil.rmtree(self.files)
+        os.mkdir(self.files)
+
+    def imports(self):
+        image = self.converted(self.raw, "raw", "qcow2")
+        rows = [self.row("import of a qcow2 file", lambda: self.imported(image), "cp, qemu-img convert",
+                         lambda: self.converted(self.copied(image), "qcow2", "raw"), 1)]
+        run("cmp", self.raw, self.path(f"copy{self.number}"))
+        self.exported("ova")
+        package = self.newest(".ova")
+        run("tar", "-C", self.files, "-xf", package)
+        rows.append(self.row("import of an OVA file", lambda: self.imported(package), "cp, qemu-img convert",
+                             lambda: self.converted(self.copied(f"{self.files}/source-disk1.vmdk"), "vmdk", "raw"), 1))
+        run("cmp", self.raw, self.path(f"copy{self.number}"))
+        return rows
+
+    def exports(self):
+        rows = [self.row("export as qcow2", lambda: self.exported("qcow2"), "qemu-img convert, cp",
+                         lambda: self.copied(self.converted(self.raw, "raw", "qcow2")), 1.2)]
+        run("qemu-img", "check", self.newest(".qcow2"))
+        run("qemu-img", "compare", "-f", "raw", "-F", "qcow2", self.raw, self.newest(".qcow2"))
+        rows.append(self.row("export as OVA", lambda: self.exported("ova"), "qemu-img convert, cp",
+                             lambda: self.copied(self.converted(self.raw, "raw", "vmdk", "-o", "subformat=streamOptimized")), 0.5))
+        run("tar", "-C", self.files, "-xf", self.newest(".ova"))
+        run("qemu-img", "compare", "-f", "raw", "-F", "vmdk", self.raw, f"{self.files}/source-disk1.vmdk")
+        return rows
+
+    def disks(self):
+        def synced():
+            run("sync", self.copied(self.raw))
+
+        def summed():
+            run("sha256sum", self.raw)
+            self.copied(self.raw)
+
+        def uploaded():
+            self.ovm("iso", "upload", self.raw, "--format", "raw", "--name", self.name(), "--repository", "plain")
+
+        rows = [self.row("clone", self.cloned, "cp, sync", synced, 0.7)]
+        run("cmp", self.raw, self.path(f"copy{self.number}"))
+        return rows + [self.row("move of a stopped disk", self.moved, "cp, sync", synced, 1),
+                       self.row("upload of an ISO file", uploaded, "sha256sum, cp", summed, 0.6)]
+
+    def backups(self):
+        """Each turn has a target of its own, so each backup is a first one."""
+        os.environ.update(RESTIC_PASSWORD="bench", RESTIC_CACHE_DIR=f"{self.options.folder}/restic")
+        names = [f"target{turn}" for turn in range(self.options.repeats)]
+        for name in names:
+            os.mkdir(f"{self.target}/{name}")
+            self.ovm("backup", "target", "create", name, f"{self.target}/{name}")
+            run("restic", "-r", f"{self.files}/{name}", "init")
+        own, other = iter(names), iter(names)
+        first = self.row("first backup", lambda: self.ovm("backup", "run", "source", "--to", next(own)), "restic",
+                         lambda: run("restic", "-r", f"{self.files}/{next(other)}", "backup", self.raw), 1)
+        backup = self.pool.ask("GET", "/v1/backups?vm=source")["backups"][-1]["id"]
+        return [first, self.row(
+            "restore", lambda: self.ovm("backup", "restore", backup, "--as", f"restored-{self.name()}"), "restic, sync",
+            lambda: (run("restic", "-r", f"{self.files}/{names[0]}", "restore", "latest", "--target", self.file()), os.sync()), 1)]
+
+    def disturbance(self):
+        """The host is simulated, so a thread writes through a loop device in the place of the machine's guest."""
+        self.ovm("vm", "create", "writer", "--memory", "64M", "--disk", f"{Guest.MEBIBYTES}M", "--repository", "plain", "--start")
+        device = subprocess.check_output(["losetup", "-f", "--show", "--direct-io=on", self.path("writer-disk1")], text=True).strip()
+        image, waits = self.converted(self.raw, "raw", "qcow2"), {}
+        works = {"nothing": lambda: time.sleep(3), "a clone": self.cloned, "an import": lambda: self.imported(image)}
+        try:
+            guest = Guest(device)
+            for _ in range(self.options.repeats):
+                for name, work in works.items():
+                    waits.setdefault(name, []).append(statistics.quantiles(guest.waits(work), n=100, method="inclusive")[-1])
+        finally:
+            run("losetup", "-d", device)
+        slow = {name: statistics.median(found) for name, found in waits.items()}
+        return [row(f"a guest's write beside {name}, p99", "ms", slow[name], "no copy", slow["nothing"],
+                    f"{slow[name] / slow['nothing']:.2f}, at most 2", slow[name] <= 2 * slow["nothing"]) for name in list(works)[1:]]
+
+    def measure(self):
+        rows = []
+        for part in self.imports, self.exports, self.disturbance, self.disks, self.backups:
+            rows += part()
+            self.tidy()
+        return rows
+
+
 def seconds(work):
     """Measures one run. Data of the run before must not be on its way to the disk."""
     os.sync()
@@ -259,21 +418,7 @@ def measure(contest, options):
     found = compare(options.repeats, ovm=contest.uploaded, curl=contest.sent_and_summed)
     rows.append(row("upload with checksum", "MiB/s", rate(found["ovm"]), "curl to nginx, sha256sum", rate(found["curl"]), "faster",
                     found["ovm"] < found["curl"]))
-    return rows + disturbance(contest, package, kind, options)
-
-
-def disturbance(contest, package, kind, options):
-    """Returns the rows about a running machine, while the pool converts an image with its default speed limit."""
-    contest.pool.restart(storageMebibytesPerSecond=None)
-    contest.await_repository()
-    guest, waits = Guest(contest.other()), {}
-    works = {"ovm": lambda: contest.imported(package), "nothing": lambda: time.sleep(3),
-             "qemu-img convert, sync": lambda: contest.converted(package, kind, True)}
-    for _ in range(options.repeats):
-        for name, work in works.items():
-            waits.setdefault(name, []).append(statistics.quantiles(guest.waits(work), n=100)[-1])
-    slow = {name: statistics.median(found) for name, found in waits.items()}
-    return [row("a machine's write during an import, p99", "ms", slow["ovm"], name, slow[name], "", None) for name in list(works)[1:]]
+    return rows
 
 
 def row(what, unit, own, rival, other, goal, is_reached):
@@ -297,6 +442,7 @@ def main():
     parser.add_argument("--mebibytes", type=int, default=512)
     parser.add_argument("--repeats", type=int, default=3)
     parser.add_argument("--folder", default="/var/tmp")
+    parser.add_argument("--only-copies", action="store_true")
     parser.add_argument("--json")
     options = parser.parse_args()
     if os.geteuid() != 0:
@@ -307,10 +453,15 @@ def main():
     try:
         # Deleted disks stay in the bin, and so do their blocks. A tenth of the space stays free.
         space = int((options.gibibytes * 2048 + options.mebibytes * (13 * options.repeats + 7)) * 1.1) + 512
-        started.append(FileSystem(options.folder, space))
-        started.append(WebServer(started[0].path))
-        started.append(bench.Pool(os.path.abspath(options.program), options.folder))
-        rows = measure(Contest(started[2], started[0], started[1], options), options)
+        plain = FileSystem(options.folder, options.mebibytes * (8 * options.repeats + 8) + 1024, "ext4")
+        started.append(plain)
+        if not options.only_copies:
+            started.append(FileSystem(options.folder, space))
+            started.append(WebServer(started[1].path))
+        pool = bench.Pool(os.path.abspath(options.program), options.folder)
+        started.append(pool)
+        rows = [] if options.only_copies else measure(Contest(pool, started[1], started[2], options), options)
+        rows += Copies(pool, plain, options).measure()
         show(rows)
         if options.json:
             with open(options.json, "w") as file:
