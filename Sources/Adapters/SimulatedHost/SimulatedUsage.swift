@@ -75,6 +75,8 @@ struct UsageDocument: Codable, Sendable {
     let interfaces: Int
     /// See ``SimulatedCapacity/variesLoad``.
     var varies = false
+    /// The devices of the disks, if they are few and are not xvda, xvdb and so on.
+    var names: [String]?
     /// The sums of the planted loads.
     var planted: SimulatedLoad?
 
@@ -84,7 +86,7 @@ struct UsageDocument: Codable, Sendable {
     func usage() throws(DocumentFault) -> DomainUsage {
         let counts = 0...DomainUsage.mostDevices
         guard nanoseconds >= 0, (0...SimulatedHostLimits.memory.count).contains(memory), (0...65_536).contains(virtualCPUs),
-            counts.contains(disks), counts.contains(interfaces), planted?.isPossible != false
+            counts.contains(disks), counts.contains(interfaces), (names?.count ?? disks) == disks, planted?.isPossible != false
         else { throw DocumentFault("the usage values of domain \(domain) are impossible") }
         let milliseconds = UInt64(nanoseconds / 1_000_000)
         let owner = try ownership.ownership()
@@ -105,7 +107,8 @@ struct UsageDocument: Codable, Sendable {
                 let (reads, writes) = (count(20, place), count(12, place))
                 let requests: UInt64 = added(planted?.diskRequests, place)
                 var disk: DiskUsage = DiskUsage(
-                    name: Self.diskName(place), readBytes: reads * 16_384, writtenBytes: writes * 8_192 + added(planted?.diskBytes, place),
+                    name: names?[place] ?? Self.diskName(place), readBytes: reads * 16_384,
+                    writtenBytes: writes * 8_192 + added(planted?.diskBytes, place),
                     reads: reads, writes: writes + requests)
                 let time: UInt64 = reads + 3 * writes + added(planted?.diskMilliseconds, place)
                 disk.timing = DiskTiming(requests: reads + writes + requests, milliseconds: UInt32(truncatingIfNeeded: time))
@@ -126,7 +129,7 @@ struct UsageDocument: Codable, Sendable {
     }
 
     /// Returns xvda to xvdz, then xvdaa and so on.
-    private static func diskName(_ place: Int) -> String {
+    fileprivate static func diskName(_ place: Int) -> String {
         func letter(_ number: Int) -> String { String(UnicodeScalar(UInt8(ascii: "a") + UInt8(number % 26))) }
         return "xvd" + (place < 26 ? "" : letter(place / 26 - 1)) + letter(place)
     }
@@ -158,14 +161,21 @@ extension SimulatedHostModel {
             guard let domain = domains[number], let specification = domain.specification else { return nil }
             let requirements = specification.requirements
             let time: Duration = runs[number]?.lengthHere(at: now) ?? .zero
+            let names: [String]? = Self.unusualDisks(of: domain)
             return UsageDocument(
                 domain: number, ownership: OwnershipDocument(specification.ownership),
                 nanoseconds: time.wholeNanoseconds, memory: domain.memory.count,
                 // Use the number of CPUs from the start, because the total CPU time must never decrease.
                 virtualCPUs: max(0, min(requirements.virtualCPUs, 65_536)),
-                disks: min(requirements.diskPaths.count, DomainUsage.mostDevices),
+                disks: names?.count ?? min(requirements.diskPaths.count, DomainUsage.mostDevices),
                 interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices), varies: capacity.variesLoad,
-                planted: domain.planted?.sums(at: time))
+                names: names, planted: domain.planted?.sums(at: time))
         }
+    }
+
+    /// The usage of all domains must fit into one line, so it names only a few short devices. No MAC address is so short.
+    private static func unusualDisks(of domain: SimulatedDomain) -> [String]? {
+        let names: [String] = domain.devices.keys.filter { (1...8).contains($0.utf8.count) }.sorted()
+        return names.count > 8 || names == names.indices.map(UsageDocument.diskName) ? nil : names
     }
 }
