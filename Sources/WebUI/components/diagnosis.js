@@ -18,7 +18,7 @@ const figuresOf = ({ operations, latencyMs }, traffic) =>
 
 /** @param {{ machine: API.Machine }} props */
 export function DiagnosisCard({ machine }) {
-  const read = (/** @type {AbortSignal} */ signal) => get(`/vms/${part(machine.name)}/diagnosis`, {}, signal);
+  const read = (/** @type {AbortSignal} */ signal) => get(`/vms/${part(machine.name)}/diagnosis`, undefined, signal);
   const { value, problem } = useReading(read, machine.id, useTicks(MEASURING_STEP));
   const diagnosis = problem ? undefined : value;
   const disks = diagnosis?.figures?.disks ?? [];
@@ -40,7 +40,7 @@ export function DiagnosisCard({ machine }) {
 function nameOf({ kind, name }) {
   if (kind === "machine") return name;
   if (kind === "others") return "other machines";
-  return name ? `${kind} of ${name}` : `a ${kind}`;
+  return name ? `${kind} ${kind === "backup" ? "of" : "for"} ${name}` : `a ${kind}`;
 }
 
 /** @param {API.RecentRepository} repository */
@@ -49,7 +49,10 @@ function usersOf({ users, traffic }) {
   return largest.map((user) => `${nameOf(user)} ${Math.round((100 * user.traffic) / traffic)} %`).join(", ") || "–";
 }
 
-/** The charts of each repository, with its users. @param {{ view: PoolView }} props */
+/**
+ * The charts of each repository, with its users.
+ * @param {{ view: PoolView }} props
+ */
 export function RepositoryLoads({ view }) {
   const { value, problem } = useReading((signal) => get("/usage/recent", {}, signal), "recent", useTicks(MEASURING_STEP));
   if (view.isPast) return html`<${Empty} icon="storage" title="No load of the past">Go back to the present to see the load.<//>`;

@@ -38,7 +38,10 @@ const SUBJECTS = {
   network: { title: "Network", unit: UNITS.bytes, lines: [["networkReceived", "in"], ["networkSent", "out"]] },
 };
 
-/** Each of these is shown only if it has a measurement. @type {Subject[]} */
+/**
+ * Each of these is shown only if it has a measurement.
+ * @type {Subject[]}
+ */
 const STRAINS = [
   { title: "Backups and copies", unit: UNITS.bytes, lines: [["jobTraffic", "read and written"]] },
   { title: "Waiting CPUs", unit: UNITS.processors, lines: [["waitingProcessors", "on average"]] },

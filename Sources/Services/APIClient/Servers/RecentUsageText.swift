@@ -75,7 +75,8 @@ package enum RecentUsageText {
         switch RepositoryUserDocument.Kind(rawValue: user.kind) {
         case .machine?: user.name ?? "-"
         case .others?: "other machines"
-        case .backup?, .copy?, nil: user.name.map { "\(user.kind) of \($0)" } ?? user.kind
+        case .backup?: user.name.map { "backup of \($0)" } ?? "a backup"
+        case .copy?, nil: user.name.map { "copy for \($0)" } ?? "a copy"
         }
     }
 
