@@ -96,7 +96,8 @@ struct Bottlenecks {
         }
         let cause: String = "causes \(percent(largest.traffic / repository.traffic)) \(traffic)."
         let end: String =
-            largest.id.map { "Wait for the end of task \($0), or cancel it." } ?? "Wait for its end, or ask a manager to cancel it."
+            largest.id.map { "If task \($0) still runs, wait for its end, or cancel it." }
+            ?? "If it still runs, wait for its end, or ask a manager to cancel it."
         switch kind {
         case .machine?: return finding(.repositoryLoaded, wait, "Virtual machine \(largest.name ?? "") \(cause)", remedy: spread)
         case .backup?:
