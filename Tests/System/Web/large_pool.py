@@ -103,6 +103,8 @@ class ImaginedPool:
                 return {"vm": name, "verdict": "clear", "summary": "The pool sees no bottleneck.", "findings": [], "unmeasured": []}
             case ["usage"]:
                 return USAGE
+            case ["usage", "recent"]:
+                return {"servers": [], "machines": [], "repositories": [], "missing": []}
             case ["usage", "machines"]:
                 here = range(64, len(self.lists["machines"]), 64)
                 return {"machines": [{"id": number, "processorsPermille": number % 1000} for number in here]}

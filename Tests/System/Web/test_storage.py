@@ -33,7 +33,7 @@ def test_storage(browser, imagined):
     context = browser.new_context(bypass_csp=True, viewport={"width": 1360, "height": 860})
     screen = Screen(context, imagined.address)
     problems = []
-    for path in ("storage", "storage?tab=images", "storage?tab=disks", "storage?tab=templates", "new-machine"):
+    for path in ("storage", "storage?tab=images", "storage?tab=disks", "storage?tab=templates", "storage?tab=load", "new-machine"):
         page = screen.open(path)
         page.wait_for_selector(".card")
         problems += [f"{path}: {finding}" for finding in findings(page)]
