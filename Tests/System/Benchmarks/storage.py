@@ -367,6 +367,7 @@ class Copies:
                     waits.setdefault(name, []).append(statistics.quantiles(guest.waits(work), n=100, method="inclusive")[-1])
         finally:
             run("losetup", "-d", device)
+        self.ovm("vm", "stop", "writer", "--force")
         slow = {name: statistics.median(found) for name, found in waits.items()}
         return [row(f"a guest's write beside {name}, p99", "ms", slow[name], "no copy", slow["nothing"],
                     f"{slow[name] / slow['nothing']:.2f}, at most 2", slow[name] <= 2 * slow["nothing"]) for name in list(works)[1:]]

@@ -15,12 +15,12 @@ struct CopyGovernor: Sendable {
     private static let restPeriod: Int64 = 5_000
     /// The storage finishes the last piece in this first part of a rest.
     private static let drainTime: Duration = .milliseconds(120)
-    /// The windows of about three rests. So the usual latency follows the guests' own load.
-    private static let memory: Int = 32
+    /// The windows of about four rests. So the usual latency follows the guests' own load.
+    private static let memory: Int = 48
     /// For a guest that was silent in each rest.
-    private static let assumedLatency: Duration = .milliseconds(10)
+    private static let assumedLatency: Duration = .milliseconds(15)
     /// The kernel's counters have whole milliseconds.
-    private static let rounding: Duration = .milliseconds(1)
+    private static let rounding: Duration = .microseconds(500)
     /// One slow window among so many is chance. Two are the copy's fault.
     private static let trialWindows: Int = 20
     /// The same until the guests first feel the copy, so that it soon reaches its speed.
@@ -29,7 +29,8 @@ struct CopyGovernor: Sendable {
     private(set) var gear: CopyGear = .careful
     /// The mean latency in each quiet window.
     private var quiet: [String: [Duration]] = [:]
-    private var usual: [String: Duration] = [:]
+    /// The highest mean latency of a window that does not count as slow.
+    private var tolerated: [String: Duration] = [:]
     private var rest: Range<MonotonicInstant>?
     private var hasRested: Bool = false
     private var wasFelt: Bool = false
@@ -70,7 +71,9 @@ struct CopyGovernor: Sendable {
         for reading in readings {
             let latencies: [Duration] = ((quiet[reading.gauge] ?? []) + [reading.time / reading.operations]).suffix(Self.memory)
             quiet[reading.gauge] = latencies
-            usual[reading.gauge] = latencies.sorted()[(latencies.count - 1) * 9 / 10]
+            // The outliers of restless storage are not the copy's fault.
+            let sorted: [Duration] = latencies.sorted()
+            tolerated[reading.gauge] = max(sorted[sorted.count / 2] * 7 / 5, sorted[sorted.count * 19 / 20])
         }
     }
 
@@ -78,7 +81,7 @@ struct CopyGovernor: Sendable {
         var allowed: Duration = Self.rounding
         var needed: Duration = .zero
         for reading in readings {
-            allowed += (usual[reading.gauge] ?? Self.assumedLatency) * reading.operations * 3 / 2
+            allowed += (tolerated[reading.gauge] ?? Self.assumedLatency) * reading.operations
             needed += reading.time
         }
         windows += 1

@@ -112,7 +112,7 @@ final class CopyLane: Sendable {
             let begin: MonotonicInstant = WorkWatch.now()
             if let file { try writeBack(file, overlaps: gear.overlaps, isFlushed: piece.isFlushed) }
             let time: Duration = piece.time + (WorkWatch.now() - begin)
-            state.withLock { $0.bound.notePiece(in: time) }
+            state.withLock { $0.bound.notePiece(of: piece.bytes, in: time) }
             pause = max(pause, gear.pause(after: piece.bytes, in: time))
         }
         let now: MonotonicInstant = WorkWatch.now()
@@ -126,7 +126,9 @@ final class CopyLane: Sendable {
     private func advice(at now: MonotonicInstant) -> [CopyStation.Advice] { ends.map { $0.station.advice(at: now, probing: $0.engine) } }
 
     private func pieceBytes(_ advice: [CopyStation.Advice]) -> Int {
-        var bytes: Int = min(state.withLock { $0.bound.pieceBytes }, (advice.map(\.gear).max() ?? .fastest).pieceBytes)
+        let bound: QueueBound = state.withLock { $0.bound }
+        let gear: CopyGear = advice.map(\.gear).max() ?? .fastest
+        var bytes: Int = min(bound.pieceBytes, max(gear.pieceBytes, bound.leastPieceBytes))
         // A low limit must give an even stream, and a new limit must apply soon.
         for limit in (advice.map(\.limit) + [control.limit]).compactMap({ $0 }) { bytes = min(bytes, Int(limit.bytesPerSecond / 8)) }
         return max(1, bytes >> 16) << 16
