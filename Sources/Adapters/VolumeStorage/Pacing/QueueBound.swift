@@ -1,7 +1,7 @@
 /// Limits the piece of one copy by the time that the storage needs for it, also without any guest.
 ///
 /// The slots of the leases and the pool's log can be on the same disks. Their writes wait behind the copy's pieces.
-struct QueueBound: Hashable, Sendable {
+struct QueueBound: Sendable {
     private static let sizes: ClosedRange<Int> = (1 << 20)...(8 << 20)
     private static let slow: Duration = .milliseconds(200)
     private static let quick: Duration = .milliseconds(80)
