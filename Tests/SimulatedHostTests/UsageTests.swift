@@ -120,7 +120,10 @@ struct UsageTests {
                 DomainOwnership(pool: Scene.pool, machine: VirtualMachineID(.max), epoch: PlacementEpoch(.max))),
             nanoseconds: .max, memory: SimulatedHostLimits.memory.count, virtualCPUs: 65_536, disks: DomainUsage.mostDevices,
             interfaces: DomainUsage.mostDevices)
-        let all = HostAnswer(id: .max, reply: .usage(Array(repeating: document, count: SimulatedHostLimits.domains)))
+        var named = document
+        named.names = Array(repeating: "xvdaa123", count: 8)
+        let documents = Array(repeating: named, count: SimulatedHostLimits.domains)
+        let all = HostAnswer(id: .max, reply: .usage(documents, domain0: SimulatedDomain0()))
 
         #expect(HostLine.encode(all).count <= SimulatedHostLimits.lineBytes)
         // The largest values do not overflow either.
