@@ -42,11 +42,11 @@ package struct ServerUse: Hashable, Sendable {
 
     /// - Parameter milliseconds: the time between the measurements; more than 0.
     init(from former: Counters, to now: Counters, milliseconds: Int64) {
-        let earlier: [UInt32: DomainUsage] = Dictionary(former.domains.map { ($0.domain, $0) }) { first, _ in first }
+        let earlier: [DomainOwnership: [DomainUsage]] = Dictionary(grouping: former.domains, by: \.ownership)
         // During a reboot, a machine has two domains. The newer one gives the details.
         for domain in now.domains.sorted(by: { $0.domain < $1.domain }) {
             let machine: VirtualMachineID = domain.ownership.machine
-            let before: DomainUsage? = earlier[domain.domain].flatMap { $0.ownership == domain.ownership ? $0 : nil }
+            let before: DomainUsage? = earlier[domain.ownership]?.first { $0.domain == domain.domain }
             var use: MachineUse = MachineUse(of: domain, since: before, milliseconds: milliseconds)
             use.level = use.level + (machines[machine]?.level ?? .zero)
             for place in use.disks.indices { use.disks[place].repository = now.surroundings.repositories[machine]?[use.disks[place].name] }
