@@ -24,7 +24,7 @@ help:
 
 demo: ## Run a pool of real agents on this computer, until Ctrl-C (ONCE=1: end after its steps)
 	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes a minute, or some minutes if the sources changed."; \
-	  else echo "The first build takes about 5 minutes on two cores, and twice as long on slow ones. The demo then takes a minute."; fi
+	  else echo "The first build takes about 5 minutes on two cores, or 15 on slow ones. The demo then takes a minute."; fi
 	@Deploy/install-packages.sh demo
 	@$(MAKE) --no-print-directory pages-if-possible program
 	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --power-cut $(if $(ONCE),--once)
@@ -35,7 +35,7 @@ demo-xen: iso ## Install an emulated server from the ISO file, and run real Xen 
 	@Deploy/install-packages.sh computers
 	guest=$$(Tests/System/Server/images.sh small); SLOWDOWN=$(or $(SLOWDOWN),3) Tests/System/Server/demo-xen.py .build/ovm.iso $(OVM) "$$guest"
 
-test: ## Run the lint, all Swift tests and all browser tests (SUITES='lint RaftCoreTests': only some)
+test: ## Run the lint, the Swift tests and the browser tests (SUITES='lint RaftCoreTests': only some)
 	@Deploy/install-packages.sh python
 	@Tests/System/run.py $(SUITES)
 

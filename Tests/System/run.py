@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""The command `make test`: builds for debugging, and runs the lint, all Swift tests and all browser tests.
+"""The command `make test`: builds for debugging, and runs the lint, the Swift tests and the browser tests.
 
     run.py [SUITE...]     a suite is a name that this script prints, such as lint, browser or RaftCoreTests
 
 It builds only what these suites need. It prints one line for each suite, each failure in full, and the numbers of passed and failed tests.
 The whole output of each suite is in .build/test.
-With OVM=PROGRAM, the end-to-end tests and the browser tests use that program. With NO_SKIPS=1, a skipped test gives exit status 77.
+With OVM=PROGRAM, the end-to-end tests and the browser tests use that program. With NO_SKIPS=1, a skipped test gives exit status 77,
+and the tests in long-tests.txt run too.
 """
 import fcntl
 import os
@@ -28,6 +29,8 @@ COMPUTING = ["SimulationKitTests", "PoolStateMachineTests", "RaftCoreTests", "Ag
              "WireFormatTests", "LeasesTests", "PoolModelTests", "PoolMessagesTests", "TidyTests"]
 # These belong to the suites backup-targets, nfs, cloud-init and cloud-writers of `make test-all`, and to `make freeze`.
 ELSEWHERE = "--skip ServerTargetTests --skip NFSServerTests --skip writeGuestSeeds --skip writeReleaseLogs"
+# Only the suites long-tests and tests of `make test-all` run these.
+LONG = [] if os.environ.get("NO_SKIPS") else (ROOT / "Tests/System/long-tests.txt").read_text().split()
 # Only a command that hangs reaches this limit.
 LIMIT_SECONDS = 3600
 PROGRESS = re.compile(r"^(◇ |✔ |↳ (Testing Library|Target Platform)|\[\d+/\d+\] )")
@@ -115,12 +118,14 @@ def print_failure(status, output):
 
 
 def swift_tests(pattern, is_parallel=False):
-    return f"{TESTS} {'--parallel' if is_parallel else '--no-parallel'} --filter '^{pattern}' {ELSEWHERE}"
+    long = "".join(rf" --skip '^{name}\b'" for name in LONG)
+    return f"{TESTS} {'--parallel' if is_parallel else '--no-parallel'} --filter '^{pattern}' {ELSEWHERE}{long}"
 
 
 def end_to_end_commands():
     """One command for each type of EndToEndTests. These tests mostly wait for programs, so several types can run at once."""
     names = subprocess.run(f"{TESTS} --list-tests", shell=True, cwd=ROOT, check=True, capture_output=True, text=True).stdout
+    names = "\n".join(name for name in names.splitlines() if name.partition("(")[0] not in LONG)
     types = set(re.findall(r"(?m)^EndToEndTests\.(\w*)", names))
     # A name in backticks has no word at its start. One command for all tests leaves none out.
     if not types or "" in types:
@@ -185,7 +190,7 @@ def main(wanted):
     if unknown := [name for name in wanted if name not in names]:
         sys.exit(f"There is no suite {unknown[0]}. Run `make test SUITES=NAME` with one of: {' '.join(names)}")
     if not wanted:
-        print("This takes about 40 minutes on two cores after `make demo`, and twice as long on slow ones.")
+        print("This takes about 40 minutes on two cores after `make demo`, and up to three times as long on slow ones.")
 
     LOGS.parent.mkdir(exist_ok=True)
     lock = open(LOGS.with_suffix(".lock"), "w")
