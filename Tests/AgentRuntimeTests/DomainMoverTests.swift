@@ -14,6 +14,7 @@ final class FakeTransfer: TransferStream {
         var isFinished = false
         var closings: [TransferFailure?] = []
         var finishFailure: TransferFailure?
+        var pause: GuestPause?
     }
 
     private let state = Mutex(State())
@@ -44,6 +45,9 @@ final class FakeTransfer: TransferStream {
         state.withLock { $0.written += bytes.count }
         await Task.yield()
     }
+
+    func announce(_ pause: GuestPause) { state.withLock { $0.pause = pause } }
+    func announcedPause() async -> GuestPause? { state.withLock { $0.pause } }
 
     func finish() async throws(TransferFailure) {
         if let failure = state.withLock({ $0.finishFailure }) { throw failure }

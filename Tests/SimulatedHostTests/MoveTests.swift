@@ -12,6 +12,7 @@ final class MemoryWay: TransferStream {
     private struct State {
         var failure: TransferFailure?
         var written = 0
+        var pause: GuestPause?
     }
 
     private let state = Mutex(State())
@@ -37,6 +38,8 @@ final class MemoryWay: TransferStream {
         piece.yield(bytes)
     }
 
+    func announce(_ pause: GuestPause) { state.withLock { $0.pause = pause } }
+    func announcedPause() async -> GuestPause? { state.withLock { $0.pause } }
     func finish() async throws(TransferFailure) { piece.finish() }
 
     func close(_ failure: TransferFailure?) {

@@ -18,6 +18,8 @@ private final class MemoryStream: TransferStream {
         if case .terminated = source.yield(bytes) { throw TransferFailure("It is closed.") }
     }
 
+    func announce(_ pause: GuestPause) {}
+    func announcedPause() async -> GuestPause? { nil }
     func finish() async throws(TransferFailure) { source.finish() }
     func close(_ failure: TransferFailure?) { source.finish(throwing: failure) }
 }

@@ -63,6 +63,8 @@ private final class Stream: TransferStream {
         if Task.isCancelled { throw TransferFailure("It was cancelled.") }
     }
 
+    func announce(_ pause: GuestPause) {}
+    func announcedPause() async -> GuestPause? { nil }
     func finish() async throws(TransferFailure) {}
 
     func close(_ failure: TransferFailure?) {

@@ -14,11 +14,14 @@ package struct TravellingDomain: Hashable, Sendable {
     /// The requested end of the guest, which the guest has not carried out yet.
     package let endAsked: DomainEnd?
     package let features: ProcessorFeatures
+    /// The guest's pause until the end of the send.
+    package let pause: GuestPause?
 
     package init(
         name: String, uuid: UniqueIdentifier, memory: Mebibytes, virtualCPUs: Int, disks: Int, interfaces: Int, hasRun: Duration,
-        endAsked: DomainEnd?, features: ProcessorFeatures = .unknown
+        endAsked: DomainEnd?, features: ProcessorFeatures = .unknown, pause: GuestPause? = nil
     ) {
+        self.pause = pause
         self.name = name
         self.uuid = uuid
         self.memory = memory
@@ -48,6 +51,11 @@ extension SimulatedHostModel {
     /// The CPU features that the guest of a domain has. Nil without such a domain.
     package func features(of domain: UInt32) -> ProcessorFeatures? { domains[domain]?.features }
 
+    /// The cap with which a send slows a guest down. Nil if the guest has its own one.
+    package func slowedCap(of domain: UInt32, at now: MonotonicInstant) -> Int? {
+        sendings.values.filter { $0.domain == domain }.compactMap { $0.rounds.cap(at: now - $0.began) }.min()
+    }
+
     /// Passes the domain from another host to the operation that receives it. Nothing happens if this operation has ended.
     package mutating func deliver(_ travelling: TravellingDomain, to id: DomainOperationID, now: MonotonicInstant) {
         guard let arrival = arrivals.removeValue(forKey: id) else { return }
@@ -76,6 +84,7 @@ extension SimulatedHostModel {
         } else if let arrival = arrivals.removeValue(forKey: id) {
             takeDown(arrival.domain, at: now)
         } else if let effect = steps.removeMove(of: id) {
+            sendings[id] = nil
             if case .finishReceiving(let domain) = effect { takeDown(domain, at: now) }
         } else {
             return
@@ -94,8 +103,29 @@ extension SimulatedHostModel {
         return .finishSending(domain: number)
     }
 
+    /// - Returns: the length of the send.
+    mutating func planRounds(
+        of number: UInt32, _ transfer: DomainTransfer, _ id: DomainOperationID, copyTime: Duration, now: MonotonicInstant
+    ) -> Duration {
+        guard let domain = domains[number] else { return copyTime }
+        let rounds: SimulatedRounds = SimulatedRounds(
+            transfer, memory: domain.memory, virtualCPUs: domain.virtualCPUs, load: domain.planted?.load, copyTime: copyTime)
+        sendings[id] = SimulatedSending(domain: number, began: now, rounds: rounds)
+        if transfer.isLive, let suspension: Duration = rounds.suspension, suspension < rounds.length || rounds.failure != nil {
+            steps.add(.lastRound(id), at: now + suspension)
+        }
+        return rounds.length
+    }
+
+    mutating func beginLastRound(of id: DomainOperationID, at instant: MonotonicInstant) {
+        guard let number: UInt32 = sendings[id]?.domain, let domain = domains[number], domain.state == .running else { return }
+        suspendToSend(domain, at: instant)
+    }
+
     /// Finishes a send. The guest stays suspended, even after a failure: only an explicit resume continues it here.
-    mutating func finishSend(of number: UInt32, _ id: DomainOperationID, at instant: MonotonicInstant) throws(SimulatedRefusal) {
+    mutating func finishSend(
+        of number: UInt32, _ id: DomainOperationID, pause: GuestPause?, at instant: MonotonicInstant
+    ) throws(SimulatedRefusal) {
         guard let domain = domains[number] else { throw .noSuchDomain(number) }
         switch domain.state {
         case .running: suspendToSend(domain, at: instant)
@@ -110,7 +140,8 @@ extension SimulatedHostModel {
                 TravellingDomain(
                     name: domain.name, uuid: domain.uuid, memory: domain.memory, virtualCPUs: domain.virtualCPUs,
                     disks: requirements?.diskPaths.count ?? 0, interfaces: requirements?.interfaces.count ?? 0,
-                    hasRun: runs[number]?.length(at: instant) ?? .zero, endAsked: domain.endAsked, features: domain.features)))
+                    hasRun: runs[number]?.length(at: instant) ?? .zero, endAsked: domain.endAsked, features: domain.features,
+                    pause: pause)))
     }
 
     private mutating func suspendToSend(_ domain: SimulatedDomain, at instant: MonotonicInstant) {

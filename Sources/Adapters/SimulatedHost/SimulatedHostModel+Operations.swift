@@ -46,6 +46,9 @@ extension SimulatedHostModel {
                 arrivals[id] = SimulatedArrival(domain: domain, length: length, answer: answer, answerDelay: answerDelay)
                 return
             }
+            if case .sendDomain(let number, let transfer) = operation {
+                length = planRounds(of: number, transfer, id, copyTime: length, now: now)
+            }
             steps.add(.effect(id, effect, answer: answer, answerDelay: answerDelay), at: now + length)
         } catch {
             steps.add(.answer(id, .failed(cause: error.message)), at: now)
@@ -137,6 +140,7 @@ extension SimulatedHostModel {
     mutating func take(_ step: ScheduledStep) {
         switch step.action {
         case .answer(let id, let result): complete(id, result)
+        case .lastRound(let id): beginLastRound(of: id, at: step.deadline)
         case .guestEnd(let number): guestActsOnRequest(number, at: step.deadline)
         case .effect(let id, let effect, let answer, let answerDelay):
             let result = perform(effect, id, at: step.deadline)
@@ -184,7 +188,10 @@ extension SimulatedHostModel {
             case .unsuspend(let number): try unsuspend(number, at: instant)
             case .removeSavedState(let path):
                 if savedStates.remove(path) != nil { record(.savedStateRemoved(path: path), nil, at: instant) }
-            case .finishSending(let number): try finishSend(of: number, id, at: instant)
+            case .finishSending(let number):
+                let rounds: SimulatedRounds? = sendings.removeValue(forKey: id)?.rounds
+                if let cause: String = rounds?.failure?.cause { return .failed(cause: cause) }
+                try finishSend(of: number, id, pause: rounds?.pause, at: instant)
             case .finishReceiving(let number): try finishReceiving(number, at: instant)
             }
             return .done

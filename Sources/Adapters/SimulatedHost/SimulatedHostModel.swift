@@ -32,6 +32,8 @@ package struct SimulatedHostModel: Sendable {
     var destroyWaiters: [UInt32: [DomainOperationID]] = [:]
     /// The incoming domains, by operation.
     var arrivals: [DomainOperationID: SimulatedArrival] = [:]
+    /// The outgoing domains, by operation.
+    var sendings: [DomainOperationID: SimulatedSending] = [:]
     /// The running time of each domain.
     var runs: [UInt32: SimulatedRun] = [:]
     var fencing = SimulatedFencing()
@@ -132,6 +134,7 @@ package struct SimulatedHostModel: Sendable {
         waitingFaults = []
         destroyWaiters = [:]
         arrivals = [:]
+        sendings = [:]
         for number in domains.keys.sorted() {
             guard let domain = domains.removeValue(forKey: number) else { continue }
             record(.stopped, domain.identity, at: now)

@@ -65,6 +65,7 @@ extension SimulatedHypervisor {
             case .told(.success(.sent(let document))):
                 if let failure { return .failed(cause: failure.cause) }
                 do throws(TransferFailure) { try await stream.write(text.end(document)) } catch { return .failed(cause: error.cause) }
+                if let pause: GuestPause = document.pause?.pause { stream.announce(pause) }
                 return .done
             case .told(.success(.performed(let cause?))): return .failed(cause: failure?.cause ?? Self.bounded(cause))
             case .told(.success): return .failed(cause: LinkFailure.nonsense.operationCause)

@@ -17,6 +17,9 @@ package struct SimulatedLoad: Hashable, Sendable, Codable {
     package var cap: Int?
     /// The used part of its memory.
     package var memoryPercent: Int?
+    /// The memory that the guest keeps rewriting, and the MiB that it writes there with a whole CPU. A migration must copy them again.
+    package var rewrittenMebibytes: Int?
+    package var rewriteRate: Int?
 
     package init() {}
 
@@ -30,6 +33,7 @@ package struct SimulatedLoad: Hashable, Sendable, Codable {
     var isPossible: Bool {
         Self.amounts.allSatisfy { (0...Self.greatestAmount).contains(self[keyPath: $0] ?? 0) } && (0...100).contains(memoryPercent ?? 0)
             && (1...65_535).contains(cap ?? 1)
+            && [rewrittenMebibytes, rewriteRate].allSatisfy { (amount: Int?) -> Bool in (0...16_777_216).contains(amount ?? 0) }
     }
 
     /// The amounts after a time under this load.

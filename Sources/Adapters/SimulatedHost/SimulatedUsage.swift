@@ -79,6 +79,8 @@ struct UsageDocument: Codable, Sendable {
     var names: [String]?
     /// The sums of the planted loads.
     var planted: SimulatedLoad?
+    /// The cap with which a migration slows the guest down.
+    var slowedCap: Int?
 
     /// Returns the resource usage.
     ///
@@ -122,7 +124,7 @@ struct UsageDocument: Codable, Sendable {
                 return interface
             })
         usage.waitTime = usual / 50 + .seconds(min(planted?.waiting ?? 0, 1e9))
-        usage.cap = planted?.cap
+        usage.cap = slowedCap ?? planted?.cap
         let usedPercent: Int = planted?.memoryPercent ?? 30 + Int(owner.machine.number % 5) * 10
         usage.guestMemory = MemoryUse(totalKibibytes: memory * 1_024, availableKibibytes: memory * 1_024 * (100 - usedPercent) / 100)
         return usage
@@ -169,7 +171,7 @@ extension SimulatedHostModel {
                 virtualCPUs: max(0, min(requirements.virtualCPUs, 65_536)),
                 disks: names?.count ?? min(requirements.diskPaths.count, DomainUsage.mostDevices),
                 interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices), varies: capacity.variesLoad,
-                names: names, planted: domain.planted?.sums(at: time))
+                names: names, planted: domain.planted?.sums(at: time), slowedCap: slowedCap(of: number, at: now))
         }
     }
 

@@ -10,6 +10,8 @@ struct ScheduledStep: Sendable {
         /// The operation takes effect. Its answer follows after `answerDelay`. A fault may replace the result by `meta`.
         case effect(DomainOperationID, SimulatedEffect, answer: DomainOperationResult?, answerDelay: Duration)
         case answer(DomainOperationID, DomainOperationResult)
+        /// A send suspends its guest for the last round.
+        case lastRound(DomainOperationID)
         /// The guest carries out a shutdown or reboot request.
         case guestEnd(domain: UInt32)
     }

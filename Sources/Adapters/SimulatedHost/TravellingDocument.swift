@@ -10,8 +10,13 @@ struct TransferDocument: Codable, Sendable {
     let isLive: Bool
     /// In MiB.
     let memory: Int
+    /// In milliseconds.
+    let pauseLimit: Int?
+    let isAutomatic: Bool?
 
     init(_ transfer: DomainTransfer) {
+        pauseLimit = transfer.pauseLimit?.milliseconds
+        isAutomatic = transfer.pauseLimit == .automatic ? true : nil
         machine = transfer.machine.number
         name = transfer.name.text
         epoch = transfer.epoch.number
@@ -23,9 +28,12 @@ struct TransferDocument: Codable, Sendable {
     func transfer() throws(DocumentFault) -> DomainTransfer {
         guard let name = VirtualMachineName(name) else { throw DocumentFault("the name of a domain is malformed") }
         guard peer > 0, (0...SimulatedHostLimits.memory.count).contains(memory) else { throw DocumentFault("a migration is invalid") }
-        return DomainTransfer(
+        guard pauseLimit.map({ PauseLimit.range.contains($0) }) != false else { throw DocumentFault("a migration is invalid") }
+        var transfer: DomainTransfer = DomainTransfer(
             machine: VirtualMachineID(machine), name: name, epoch: PlacementEpoch(epoch), peer: ServerID(peer), isLive: isLive,
             bandwidth: nil, memory: Mebibytes(memory))
+        transfer.pauseLimit = isAutomatic == true ? PauseLimit.automatic : pauseLimit.map { PauseLimit.requested(milliseconds: $0) }
+        return transfer
     }
 }
 
@@ -43,6 +51,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
     /// The requested end of the guest: `powerOff` or `reboot`.
     let endAsked: String?
     let features: String?
+    let pause: PauseDocument?
     /// Only the guest of the self-test has content in its memory.
     var testGuest: SimulatedTestGuest.Memory?
 
@@ -56,6 +65,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
         nanoseconds = domain.hasRun.wholeNanoseconds
         endAsked = domain.endAsked?.rawValue
         features = domain.features.text
+        pause = domain.pause.map { PauseDocument($0) }
     }
 
     func domain() throws(DocumentFault) -> TravellingDomain {
@@ -69,6 +79,23 @@ struct TravellingDocument: Codable, Hashable, Sendable {
         if case .some(nil) = end { throw DocumentFault("the data is damaged") }
         return TravellingDomain(
             name: name, uuid: uuid, memory: Mebibytes(memory), virtualCPUs: virtualCPUs, disks: disks, interfaces: interfaces,
-            hasRun: .nanoseconds(nanoseconds), endAsked: end ?? nil, features: features)
+            hasRun: .nanoseconds(nanoseconds), endAsked: end ?? nil, features: features, pause: pause?.pause)
+    }
+}
+
+/// The pause of a migrating guest in the protocol.
+struct PauseDocument: Codable, Hashable, Sendable {
+    private let milliseconds: Int
+    private let slowedMilliseconds: Int
+    private let slowedToPercent: Int
+
+    init(_ pause: GuestPause) {
+        milliseconds = pause.milliseconds
+        slowedMilliseconds = pause.slowedMilliseconds
+        slowedToPercent = pause.slowedToPercent
+    }
+
+    var pause: GuestPause {
+        GuestPause(.milliseconds(milliseconds), slowedFor: .milliseconds(slowedMilliseconds), toPercent: slowedToPercent)
     }
 }

@@ -28,6 +28,8 @@ package enum PeerFrame: Hashable, Sendable {
     case transferBytes([UInt8])
     /// From the sender: all data was sent. From the receiver: all data has arrived. With a failure: the transfer failed or was refused.
     case transferEnd(TransferFailure?)
+    /// The guest's pause so far, and the time since the sender got `transferAccepted`.
+    case transferPause(GuestPause, sentAfter: Duration)
 }
 
 /// The introduction of an agent on a connection. The agent's certificate proves its identity, and this data must agree with it.
@@ -191,6 +193,7 @@ extension WirePeerFrame {
         case .transferAccepted: transferAccepted = true
         case .transferBytes(let bytes): transferBytes = Data(bytes)
         case .transferEnd(let failure): transferEnd = WireTransferEnd(failure)
+        case .transferPause(let pause, let sentAfter): transferPause = WireTransferPause(pause, sentAfter: sentAfter)
         }
     }
 
@@ -247,6 +250,7 @@ extension WirePeerFrame {
         case .transferAccepted: return .transferAccepted
         case .transferBytes(let bytes): return .transferBytes(Array(bytes))
         case .transferEnd(let wire): return .transferEnd(try wire.model())
+        case .transferPause(let wire): return try wire.model()
         case nil: throw .unknown("frame.kind")
         }
     }

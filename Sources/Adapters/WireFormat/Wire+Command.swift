@@ -350,6 +350,7 @@ extension WireObserved {
         case .suspended: suspended = true
         case .rebooted(let domain): rebootedDomain = domain
         case .startOverdue: startOverdue = true
+        case .arrived(let pause): arrived = WireGuestPause(pause)
         case .resized: resized = true
         case .deviceChanged(let task): deviceChanged = task.number
         case .failed(let task, let cause): failed = WireOfTask(task, cause)
@@ -369,6 +370,7 @@ extension WireObserved {
         case .suspended: return .suspended
         case .rebootedDomain(let domain): return .rebooted(domain: domain)
         case .startOverdue: return .startOverdue
+        case .arrived(let pause): return .arrived(try pause.model())
         case .resized: return .resized
         case .deviceChanged(let task): return .deviceChanged(TaskID(task))
         case .failed(let failed): return .failed(TaskID(failed.task), cause: try failed.cause.model())

@@ -6,13 +6,50 @@ extension WireMigrateMachine {
         if let target = wish.target { self.target = WireField.text(target) }
         if let bandwidth = wish.bandwidth { self.bandwidth = Int64(bandwidth) }
         if let repository = wish.repository { self.repository = WireField.text(repository) }
+        if let limit = wish.pauseLimit { pauseLimit = WirePauseLimit(limit) }
     }
 
     func model() throws(WireError) -> MigrationRequest {
-        MigrationRequest(
+        var wish: MigrationRequest = MigrationRequest(
             to: hasTarget ? try WireField.member(target) : nil,
             bandwidth: hasBandwidth ? try WireField.amount(bandwidth, "migrate_machine.bandwidth") : nil,
             repository: hasRepository ? try WireField.repository(repository) : nil)
+        if hasPauseLimit { wish.pauseLimit = try pauseLimit.model() }
+        return wish
+    }
+}
+
+extension WirePauseLimit {
+    init(_ limit: PauseLimit) {
+        self.init()
+        switch limit {
+        case .requested(let milliseconds): requestedMilliseconds = Int64(milliseconds)
+        case .automatic: automatic = true
+        }
+    }
+
+    func model() throws(WireError) -> PauseLimit {
+        switch limit {
+        case .requestedMilliseconds(let milliseconds): .requested(milliseconds: try WireField.amount(milliseconds, "pause_limit"))
+        case .automatic: .automatic
+        case nil: throw .unknown("pause_limit.limit")
+        }
+    }
+}
+
+extension WireGuestPause {
+    init(_ pause: GuestPause) {
+        self.init()
+        milliseconds = Int64(pause.milliseconds)
+        slowedMilliseconds = Int64(pause.slowedMilliseconds)
+        slowedToPercent = Int64(pause.slowedToPercent)
+    }
+
+    func model() throws(WireError) -> GuestPause {
+        guard GuestPause.times.contains(Int(milliseconds)), GuestPause.times.contains(Int(slowedMilliseconds)),
+            GuestPause.percentages.contains(Int(slowedToPercent))
+        else { throw .outOfRange("guest_pause") }
+        return GuestPause(.milliseconds(milliseconds), slowedFor: .milliseconds(slowedMilliseconds), toPercent: Int(slowedToPercent))
     }
 }
 
@@ -56,12 +93,13 @@ extension WireMigration {
         epoch = migration.epoch.number
         isLive = migration.isLive
         if let bandwidth = migration.bandwidth { self.bandwidth = Int64(bandwidth) }
+        if let limit = migration.pauseLimit { pauseLimit = WirePauseLimit(limit) }
     }
 
     func model() throws(WireError) -> MachineMigration {
         MachineMigration(
             target: try WireField.server(target, "migration.target"), session: SessionNumber(session), epoch: PlacementEpoch(epoch),
-            isLive: isLive, bandwidth: try knownBandwidth())
+            isLive: isLive, bandwidth: try knownBandwidth(), pauseLimit: hasPauseLimit ? try pauseLimit.model() : nil)
     }
 }
 

@@ -62,3 +62,16 @@ extension WireTransferEnd {
         return TransferFailure(cause)
     }
 }
+
+extension WireTransferPause {
+    init(_ pause: GuestPause, sentAfter: Duration) {
+        self.init()
+        self.pause = WireGuestPause(pause)
+        sentAfterMilliseconds = sentAfter.wholeNanoseconds / 1_000_000
+    }
+
+    func model() throws(WireError) -> PeerFrame {
+        guard sentAfterMilliseconds >= 0 else { throw .outOfRange("transfer_pause.sent_after_milliseconds") }
+        return .transferPause(try pause.model(), sentAfter: .milliseconds(sentAfterMilliseconds))
+    }
+}

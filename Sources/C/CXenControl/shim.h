@@ -111,6 +111,19 @@ static inline bool ovm_write_generation_id(const char *_Nonnull name, uint32_t d
     return is_done;
 }
 
+/* Ends the log of a domain's changed pages, as the last step of xc_domain_save does. */
+static inline bool ovm_end_dirty_log(const char *_Nonnull name, uint32_t domain) {
+    void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL) return false;
+    __typeof__(xc_shadow_control) *control = dlsym(library, "xc_shadow_control");
+    __typeof__(xc_interface_close) *close_interface = dlsym(library, "xc_interface_close");
+    ovm_xenctrl xen = {0};
+    if (!control || !close_interface || !ovm_xenctrl_open(&xen, name)) return false;
+    bool is_done = control(xen.handle, domain, XEN_DOMCTL_SHADOW_OP_OFF, NULL, 0) >= 0;
+    close_interface(xen.handle);
+    return is_done;
+}
+
 /* Reads the oldest bytes of `xl dmesg`, and returns their number. */
 static inline unsigned ovm_xen_messages(const char *_Nonnull name, uint8_t *_Nonnull bytes, unsigned size) {
     void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);

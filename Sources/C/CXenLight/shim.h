@@ -78,6 +78,7 @@ static inline libxl_defbool *_Nullable ovm_physical_interrupts(libxl_domain_conf
     X(libxl_domain_shutdown) X(libxl_domain_reboot) X(libxl_send_trigger) X(libxl_domain_destroy) \
     X(libxl_set_memory_target) X(libxl_set_vcpuonline) X(libxl_domain_core_dump) \
     X(libxl_domain_suspend) X(libxl_domain_resume) X(libxl_domain_create_restore) \
+    X(libxl_domain_sched_params_init) X(libxl_domain_sched_params_get) X(libxl_domain_sched_params_set) \
     X(libxl_domain_restore_params_init) X(libxl_domain_restore_params_dispose) \
     X(libxl_primary_console_get_tty) \
     X(libxl_device_disk_add) X(libxl_device_disk_safe_remove) X(libxl_device_disk_remove) X(libxl_cdrom_insert) \
@@ -122,6 +123,9 @@ typedef struct ovm_logger {
     void (*_Nonnull line)(void *_Nullable context, int level, int errnoval, const char *_Nonnull text);
     void *_Nullable context;
     pid_t process;
+    /* Gets the progress messages, if it is set. */
+    void (*_Nullable progress)(void *_Nullable context, const char *_Nonnull doing, unsigned long done, unsigned long total);
+    void *_Nullable progress_context;
 } ovm_logger;
 
 /* The number of the domain in libxl's latest log line of this thread. libxl logs the arguments of a device model before it starts one.
@@ -149,6 +153,14 @@ static inline void ovm_logger_vmessage(
     if (level >= XTL_ERROR && getpid() == self->process) self->line(self->context, (int)level, errnoval, text);
 }
 
+static inline void ovm_logger_progress(
+    xentoollog_logger *logger, const char *source, const char *doing, int percent, unsigned long done, unsigned long total) {
+    ovm_logger *self = (ovm_logger *)logger;
+    (void)source;
+    (void)percent;
+    if (self->progress != NULL && doing != NULL && getpid() == self->process) self->progress(self->progress_context, doing, done, total);
+}
+
 /* The memory is the caller's. */
 static inline void ovm_logger_destroy(xentoollog_logger *logger) { (void)logger; }
 
@@ -156,6 +168,7 @@ static inline void ovm_logger_init(
     ovm_logger *_Nonnull logger, void (*_Nonnull line)(void *_Nullable, int, int, const char *_Nonnull), void *_Nullable context) {
     memset(logger, 0, sizeof *logger);
     logger->vtable.vmessage = ovm_logger_vmessage;
+    logger->vtable.progress = ovm_logger_progress;
     logger->vtable.destroy = ovm_logger_destroy;
     logger->line = line;
     logger->context = context;

@@ -174,6 +174,7 @@ package struct Agent: Sendable {
             reconciler.ended(operation, result, state, at: now.monotonic, &effects)
             isReportDue = true
         case .operationProgressed(let operation, let mebibytes): reconciler.progressed(operation, mebibytes: mebibytes)
+        case .guestReceived(let operation, let pause): reconciler.received(by: operation, after: pause, at: now.monotonic)
         case .storageEnded(let attempt, let result):
             storage.ended(attempt, result, &effects)
             isReportDue = true

@@ -72,6 +72,8 @@ package enum AgentInput: Sendable {
     /// The memory that an operation has sent or received so far, in MiB. It arrives about once a second, and is ignored after the end of
     /// the operation.
     case operationProgressed(DomainOperationID, mebibytes: Int)
+    /// An operation has received a guest, which has paused for this long so far. It arrives before the end of the operation.
+    case guestReceived(DomainOperationID, GuestPause)
     /// A storage operation has ended, also after `.cancelStorage`.
     indirect case storageEnded(StorageAttempt, StorageOperationResult)
     /// The finished part of a storage operation, 0 to 1,000. It arrives about once a second.

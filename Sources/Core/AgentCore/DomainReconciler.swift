@@ -66,6 +66,11 @@ struct DomainReconciler: Sendable {
 
     mutating func progressed(_ id: DomainOperationID, mebibytes: Int) { operations[id]?.sent = mebibytes }
 
+    mutating func received(by id: DomainOperationID, after pause: GuestPause, at now: MonotonicInstant) {
+        guard let running: RunningOperation = operations[id] else { return }
+        attempts[running.key]?.received(after: pause, at: now)
+    }
+
     mutating func ended(
         _ id: DomainOperationID, _ result: DomainOperationResult, _ state: PoolState, at now: MonotonicInstant,
         _ effects: inout [AgentEffect]
@@ -179,7 +184,7 @@ struct DomainReconciler: Sendable {
                 ?? state.sightings(of: machine.id).first?.message,
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths,
             mayRebootAlone: pass.isAlone && domain?.state != .running && !hasDiskWork(machine, state, pass),
-            devices: state.devices.assigned(to: machine))
+            devices: state.devices.assigned(to: machine), reportsPauses: state.watchesMigrationPauses)
     }
 
     /// Jobs rely on one domain for each epoch. After the move of a disk, the vm.cfg may even name the outdated file.

@@ -29,6 +29,8 @@ package struct Attempts: Sendable {
     package private(set) var finalReport: MachineReport?
     package private(set) var isCleanup = false
     private(set) var localReboot: LocalReboot?
+    /// The pause of a received guest, up to a moment of this server's clock.
+    private(set) var arrival: (pause: GuestPause, at: MonotonicInstant)?
 
     package init() {}
 
@@ -76,6 +78,8 @@ package struct Attempts: Sendable {
         // A guest that was suspended has not received the request to end.
         if kind == .unsuspend, result == .done { forgetRequestToEnd() }
     }
+
+    package mutating func received(after pause: GuestPause, at now: MonotonicInstant) { arrival = (pause, now) }
 
     private mutating func forgetRequestToEnd() {
         newest[.shutdown] = nil

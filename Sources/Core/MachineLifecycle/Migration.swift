@@ -18,12 +18,14 @@ extension VirtualMachine {
     }
 
     /// Begins an attempt. Its epoch is never used again, so its leftovers are never mistaken for another attempt's.
-    package func migrate(to target: ServerID, isLive: Bool, bandwidth: Int?, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
+    package func migrate(
+        to target: ServerID, isLive: Bool, bandwidth: Int?, pauseLimit: PauseLimit? = nil, task: TaskID, _ servers: ServerDirectory
+    ) -> MachineStep {
         var step = MachineStep(self, servers)
         let (from, to) = (step.server.name, servers[target])
         step.machine.epoch = epoch.next
         let migration = MachineMigration(
-            target: target, session: to.session, epoch: step.machine.epoch, isLive: isLive, bandwidth: bandwidth)
+            target: target, session: to.session, epoch: step.machine.epoch, isLive: isLive, bandwidth: bandwidth, pauseLimit: pauseLimit)
         step.machine.placement?.order = PendingOperation(.migrate(migration), task: task)
         let cause = Message.migrating(source: from, target: to.name, live: isLive, domainType: requirements.domainType)
         step.begin(task, .migrate, cause: cause)
@@ -73,9 +75,10 @@ extension VirtualMachine {
         if agent.isStopping, let task {
             return .report(.failed(task, cause: .sourceAgentStopping))
         }
-        return once(
-            .sendDomain(domain: domain.domain, transfer(migration, with: migration.target)), attempts,
-            otherwise: .guestStillOnSource)
+        var transfer: DomainTransfer = self.transfer(migration, with: migration.target)
+        transfer.pauseLimit = migration.pauseLimit
+        transfer.announcesPause = agent.reportsPauses
+        return once(.sendDomain(domain: domain.domain, transfer), attempts, otherwise: .guestStillOnSource)
     }
 
     /// Waits for the log, because the target may have the whole guest.
@@ -129,6 +132,14 @@ extension VirtualMachine {
         case nil: return failed(.targetDomainMissing)
         default: return failed(.targetDomainUnexpected)
         }
+    }
+
+    /// The report that the domain runs. The first one after a migration has the guest's pause, which the unpause has ended.
+    func observationOfRunning(_ placement: MachinePlacement, _ attempts: Attempts, _ agent: AgentView) -> MachineObservation {
+        guard agent.reportsPauses, case .notStarted(.migration) = placement.domain, let arrival = attempts.arrival,
+            let end: MonotonicInstant = attempts[.unpause]?.ended
+        else { return .running }
+        return .arrived(arrival.pause.prolonged(by: end - arrival.at))
     }
 
     // MARK: Both, after the end

@@ -63,11 +63,15 @@ package struct AgentView: Sendable {
     package let mayRebootAlone: Bool
     /// The server's PCI and USB devices for this machine.
     package let devices: [AssignedDevice]
+    /// Whether the pool's format has the pauses of migrations.
+    package let reportsPauses: Bool
 
     package init(
         pool: PoolID, server: ServerID, session: SessionNumber, now: MonotonicInstant, isStopping: Bool, limits: OperationLimits,
-        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = [], mayRebootAlone: Bool, devices: [AssignedDevice] = []
+        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = [], mayRebootAlone: Bool, devices: [AssignedDevice] = [],
+        reportsPauses: Bool = false
     ) {
+        self.reportsPauses = reportsPauses
         self.pool = pool
         self.server = server
         self.session = session
@@ -101,7 +105,9 @@ extension VirtualMachine {
             guard placement.domain == .paused, isAdopted(placement, agent) else { return .report(.paused) }
             return nextStepOfPaused(domain, placement, attempts, agent)
         case .running:
-            guard placement.domain == .running, isAdopted(placement, agent) else { return .report(.running) }
+            guard placement.domain == .running, isAdopted(placement, agent) else {
+                return .report(observationOfRunning(placement, attempts, agent))
+            }
             return nextStepOfRunning(domain, placement, attempts, agent)
         }
     }

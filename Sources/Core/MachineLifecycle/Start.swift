@@ -25,17 +25,21 @@ extension VirtualMachine {
     }
 
     /// Takes the report that the domain runs or is paused.
-    package func reported(isPaused: Bool, _ servers: ServerDirectory) -> MachineStep {
+    ///
+    /// - Parameter pause: the pause of the migration that has brought the guest.
+    package func reported(isPaused: Bool, after pause: GuestPause? = nil, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let former = placement else { return step }
         let server = step.server
         let wasUnknown = step.adopt()
+        // A repeated report has no news.
+        let arrival: Message? = former.isStarted ? nil : pause?.message(on: server.name)
         // A late report does not undo the end of the guest.
         if former.end == nil {
             step.machine.placement?.domain = isPaused ? .paused : .running
             let isPauseWanted = former.order?.action == .pause || former.domain == .paused && !former.isFrozen
             step.machine.placement?.isFrozen = isPaused && !isPauseWanted && former.protection != .off
-            step.finishOrder(isPaused: isPaused, from: former.domain)
+            step.finishOrder(isPaused: isPaused, from: former.domain, arrival: arrival)
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
@@ -47,7 +51,7 @@ extension VirtualMachine {
         } else if former.session != server.session {
             step.explain(.agentRestarted(server: server.name))
         } else {
-            step.explain(.guestRuns(server: server.name))
+            step.explain(arrival ?? Message.guestRuns(server: server.name))
         }
         return step
     }
@@ -132,17 +136,24 @@ extension VirtualMachine {
 
 extension MachineStep {
     /// Ends the order if the domain has reached the wanted state.
-    fileprivate mutating func finishOrder(isPaused: Bool, from former: DomainPhase) {
+    fileprivate mutating func finishOrder(isPaused: Bool, from former: DomainPhase, arrival: Message?) {
         switch (machine.placement?.order?.action, isPaused) {
         case (.start, _):
             switch former {
             case .notStarted(.restart): endTask(.done, cause: .machineRestarted(server: server.name))
-            case .notStarted(.migration): endTask(.done, cause: .machineRunsThereNow(server: server.name))
+            case .notStarted(.migration): endTask(.done, cause: arrival ?? Message.machineRunsThereNow(server: server.name))
             default: endTask(.done, cause: .machineRuns(server: server.name))
             }
         case (.pause, true): endTask(.done, cause: .machinePaused(server: server.name))
         case (.unpause, false): endTask(.done, cause: .machineRuns(server: server.name))
         default: break
         }
+    }
+}
+
+extension GuestPause {
+    fileprivate func message(on server: String) -> Message {
+        .guestArrived(
+            server: server, pauseMilliseconds: milliseconds, slowedMilliseconds: slowedMilliseconds, slowedToPercent: slowedToPercent)
     }
 }

@@ -13,6 +13,10 @@ package struct DomainTransfer: Hashable, Sendable {
     package let bandwidth: Int?
     /// The approximate minimum amount of data to send.
     package let memory: Mebibytes
+    /// Nil if the transfer finishes, however long the guest pauses.
+    package var pauseLimit: PauseLimit?
+    /// Whether the sender tells the receiver the guest's pause. An agent of format 1 would close the connection at that frame.
+    package var announcesPause: Bool = false
     /// The disks that are sent before the memory.
     package var disks: [DiskTransfer] = []
     /// Tells the connections of one attempt apart. The memory has lane 0, and each disk has a lane for each direction.

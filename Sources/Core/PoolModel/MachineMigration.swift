@@ -10,8 +10,13 @@ package struct MachineMigration: Hashable, Sendable {
     package let isLive: Bool
     /// The limit in MiB per second. Nil means no limit.
     package let bandwidth: Int?
+    /// Nil if the migration finishes, however long the guest pauses.
+    package let pauseLimit: PauseLimit?
 
-    package init(target: ServerID, session: SessionNumber, epoch: PlacementEpoch, isLive: Bool, bandwidth: Int?) {
+    package init(
+        target: ServerID, session: SessionNumber, epoch: PlacementEpoch, isLive: Bool, bandwidth: Int?, pauseLimit: PauseLimit? = nil
+    ) {
+        self.pauseLimit = pauseLimit
         self.target = target
         self.session = session
         self.epoch = epoch
@@ -28,6 +33,8 @@ package struct MigrationRequest: Hashable, Sendable {
     package let bandwidth: Int?
     /// The repository for the disks that the receiving server does not see. With nil, the pool chooses one of that server for local disks.
     package var repository: RepositoryReference?
+    /// Nil if the migration finishes, however long the guest pauses.
+    package var pauseLimit: PauseLimit?
 
     package static let mostBandwidth = 100_000
 

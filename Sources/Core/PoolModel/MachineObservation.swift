@@ -2,6 +2,8 @@
 package enum MachineObservation: Hashable, Sendable {
     /// The domain runs. A restarted agent also reports this after it has adopted the domain.
     case running
+    /// The same as `running`, as the first report after a migration whose pause was measured.
+    case arrived(GuestPause)
     /// The domain exists and is paused.
     case paused
     /// The guest ended by itself, and its domain still exists. The server reports this before it destroys the domain, so that the reason is

@@ -1,7 +1,7 @@
 /// The longest pause of a guest at the end of a live migration.
 ///
 /// Xen copies the memory five times while the guest runs. It then pauses the guest for all that has changed since, however much that is
-/// (`simple_precopy_policy` in Xen's xg_sr_save.c).
+/// (`simple_precopy_policy` in Xen's xg_sr_save.c). Slowing the guest down usually shortens the pause, but that is not certain.
 package struct MigrationPause: Hashable, Sendable {
     /// A guest above this size is moved only on request. On a network of 10 Gb/s, it can pause for more than half a minute.
     private static let largeGuest: Mebibytes = Mebibytes(32 * 1_024)

@@ -145,6 +145,8 @@ extension PoolCommand {
         case .restore(.replace(_, let change, _, _)) where change.requirements.interfaces.omitGateways: 2
         case .network(.report(_, let ports, _)) where ports.contains(where: { !$0.leased.isEmpty }): 2
         case .repository(_, .limitCopies): 2
+        case .machine(_, .migrate(let wish)) where wish.pauseLimit != nil: 2
+        case .observed(_, _, _, _, .arrived): 2
         case .addRepository(let definition): definition.source?.minimumFormat ?? 1
         case .repository(_, .source(let source)): source.minimumFormat
         case .backup(.putTarget(let target, _)): target.access.source?.minimumFormat ?? 1

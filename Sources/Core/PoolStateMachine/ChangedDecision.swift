@@ -125,12 +125,15 @@ struct ChangedDecision: Sendable {
     /// A rolling reboot takes no server whose mirror lacks a disk. An agent of format 1 does not know that check.
     static let rebootNeedsWholeMirrors: ChangedDecision = ChangedDecision(format: 2)
 
+    /// A migration reports its guest's pause, and one of the balance gives up before a long one.
+    static let migrationsWatchPause: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
         .alertTellsFateOfMachines, .refusalNamesObstaclesFirst, .slotsLeaveLostStorage, .snapshotKeepsGuestWanted, .restartEndsCopies,
-        .placementCountsOverhead, .typeLimitsProcessors, .rebootNeedsWholeMirrors,
+        .placementCountsOverhead, .typeLimitsProcessors, .rebootNeedsWholeMirrors, .migrationsWatchPause,
         .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors, .backupNamesMedia,
         .restartEjectsLostMedium, .shutdownEndsGuests, .preferredServersAreFollowed, .votesHaveEvents, .rebootEndsIdleGuests,
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,

@@ -15,6 +15,8 @@ package protocol HypervisorPort: Sendable {
     ///
     /// A failed write ends the operation soon. The domain then stays running or suspended, as it is. A suspended guest is never resumed
     /// here.
+    ///
+    /// A `MigrationPacer` steers the transfer. The guest has its own cap again at the end, and the stream has got its pause.
     func send(_ domain: UInt32, _ transfer: DomainTransfer, to stream: any TransferStream) async -> DomainOperationResult
 
     /// Carries out `.receiveDomain`: builds a domain from a stream, and leaves it paused. The caller closes the stream.

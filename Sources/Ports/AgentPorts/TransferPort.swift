@@ -21,6 +21,12 @@ package protocol TransferStream: Sendable {
     /// Writes bytes, and returns when there is room for more. A cancelled caller closes the stream.
     func write(_ bytes: [UInt8]) async throws(TransferFailure)
 
+    /// Tells the receiver how long the guest has paused so far. The sender calls it after the last bytes, and before `finish`.
+    func announce(_ pause: GuestPause)
+
+    /// The announced pause, prolonged up to now. Nil if the receiver has got none.
+    func announcedPause() async -> GuestPause?
+
     /// Marks the end of the bytes, and returns when the other end has received all of them. It may not have processed them yet.
     func finish() async throws(TransferFailure)
 
@@ -36,6 +42,20 @@ package struct TransferFailure: Error, Hashable, Sendable {
     package let cause: String
 
     package init(_ cause: String) { self.cause = cause }
+
+    /// The sender gives up, because its guest would pause for too long.
+    package static func longPause(_ expected: Duration, limit: PauseLimit?) -> TransferFailure {
+        func words(_ milliseconds: Int) -> String { milliseconds < 10_000 ? "\(milliseconds) ms" : "\(milliseconds / 1_000) s" }
+        let pause: String = words(GuestPause(expected).milliseconds)
+        guard case .requested(let milliseconds)? = limit else {
+            return TransferFailure("The guest would have paused for \(pause) or more, which is too long for a migration of the balance.")
+        }
+        return TransferFailure(
+            """
+            The guest would have paused for \(pause) or more, and the limit is \(words(milliseconds)). Migrate the machine when its load \
+            is lower, or allow a longer pause.
+            """)
+    }
 }
 
 /// The limits of the connections that carry the memory of domains.

@@ -36,7 +36,8 @@ enum OutsideCall: Sendable {
             return .operationEnded(id, await ports.secretPort.perform(operation) { await ports.hypervisor.perform($0) })
         case .move(let id, let operation, let cancellation):
             let mover = DomainMover(
-                hypervisor: ports.hypervisor, transfers: ports.transfers, disks: ports.volumes as? any DiskCarrier, diskGuard: diskGuard)
+                hypervisor: ports.hypervisor, transfers: ports.transfers, disks: ports.volumes as? any DiskCarrier, diskGuard: diskGuard,
+                onArrival: { tell(.guestReceived(id, $0)) })
             let result = await ports.secretPort.perform(operation) { plain in
                 await mover.perform(plain, progress: { tell(.operationProgressed(id, mebibytes: $0)) }, cancellation: cancellation)
             }

@@ -70,7 +70,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
             if !bytes.isEmpty { context.fireChannelRead(wrapInboundOut(ByteBuffer(bytes: bytes))) }
         case .consoleEnd(let failure): end(failure, context)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .transferCall, .transferAccepted, .transferBytes,
-            .transferEnd:
+            .transferEnd, .transferPause:
             fail("The agent on the virtual machine's server sent an unexpected message", context)
         }
     }

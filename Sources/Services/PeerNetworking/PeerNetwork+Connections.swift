@@ -108,7 +108,7 @@ extension PeerNetwork {
             receiver?.received(message, from: server)
         case .goodbye where isListenedTo: connections[id]?.saidGoodbye = true
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
-            .transferBytes, .transferEnd:
+            .transferBytes, .transferEnd, .transferPause:
             end(id, .introducedWrongly)
             return false
         }

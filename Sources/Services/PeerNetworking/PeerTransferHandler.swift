@@ -48,6 +48,8 @@ final class PeerTransferHandler: ChannelDuplexHandler {
     private var isClosing = false
     private var hasSaidEnd = false
     private var lastWrite: EventLoopFuture<Void>?
+    private var acceptedAt: ContinuousClock.Instant = .now
+    private var announced: AnnouncedPause?
 
     // These values detect a transfer without progress.
     private var timer: RepeatedTask?
@@ -136,8 +138,11 @@ final class PeerTransferHandler: ChannelDuplexHandler {
     private func take(_ frame: PeerFrame) {
         switch frame {
         case .transferAccepted where question != nil:
+            acceptedAt = .now
             question?.opened.succeed()
             question = nil
+        case .transferPause(let pause, let sentAfter) where !isSender && end == nil:
+            announced = AnnouncedPause(pause, sentAfter: sentAfter, arrivedAfter: ContinuousClock.now - acceptedAt)
         case .transferBytes(let bytes) where !isSender && end == nil:
             guard !bytes.isEmpty else { return }
             pieces.append(bytes)
@@ -152,7 +157,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             conclude(.failure(TransferFailure("\(other) aborted the transfer\(reason)")))
             shut(nil)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
-            .transferBytes:
+            .transferBytes, .transferPause:
             fail("\(other) sent an unexpected message.")
         }
     }
@@ -161,8 +166,16 @@ final class PeerTransferHandler: ChannelDuplexHandler {
 
     func accept() {
         lastMove = .now()
+        acceptedAt = .now
         if !isClosing { send(.transferAccepted) }
     }
+
+    func announce(_ pause: GuestPause) {
+        guard isSender, finisher == nil, end == nil, !isClosing else { return }
+        send(.transferPause(pause, sentAfter: ContinuousClock.now - acceptedAt))
+    }
+
+    var announcedPause: GuestPause? { announced?.pause(at: ContinuousClock.now - acceptedAt) }
 
     func take(_ promise: EventLoopPromise<[UInt8]?>) {
         precondition(reader == nil, "a transfer has two readers")

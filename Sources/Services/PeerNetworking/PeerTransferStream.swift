@@ -1,5 +1,6 @@
 import AgentPorts
 import NIOCore
+import PoolModel
 
 /// One end of a connection that carries a domain's memory between agents.
 final class PeerTransferStream: TransferStream {
@@ -45,6 +46,18 @@ final class PeerTransferStream: TransferStream {
         let handler = handler
         eventLoop.execute { handler.value.give(bytes, promise) }
         try await wait(for: promise.futureResult)
+    }
+
+    func announce(_ pause: GuestPause) {
+        let handler = handler
+        eventLoop.execute { handler.value.announce(pause) }
+    }
+
+    func announcedPause() async -> GuestPause? {
+        let handler = handler
+        return await withCheckedContinuation { (continuation: CheckedContinuation<GuestPause?, Never>) in
+            eventLoop.execute { continuation.resume(returning: handler.value.announcedPause) }
+        }
     }
 
     func finish() async throws(TransferFailure) {

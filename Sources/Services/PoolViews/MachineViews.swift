@@ -29,7 +29,9 @@ extension MachineDocument {
             suspendsTo: isComplete && machine.allowedOperations.contains(.suspend)
                 ? state.suspensionTarget(of: machine).map { SavedStateDocument($0, state) } : nil,
             migration: machine.migration.map {
-                MigrationDocument(to: state.name(of: $0.target), isLive: $0.isLive, bandwidthMiB: $0.bandwidth)
+                MigrationDocument(
+                    to: state.name(of: $0.target), isLive: $0.isLive, bandwidthMiB: $0.bandwidth,
+                    maxPauseMilliseconds: $0.pauseLimit?.milliseconds)
             }, leftoversOn: machine.leftovers.isEmpty ? nil : machine.leftovers.map { state.name(of: $0.server) },
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
             startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,

@@ -19,6 +19,7 @@ extension PoolChecks {
     mutating func noteRequest(in command: PoolCommand) {
         switch command {
         case .machine(_, .putTag), .machine(_, .deleteTag), .machine(_, .openConsole), .observed(_, _, _, _, .running): break
+        case .observed(_, _, _, _, .arrived): break
         case .machine(.numbered(let machine), _), .observed(let machine, _, _, _, _): interrupted.remove(machine)
         default: break
         }

@@ -101,13 +101,15 @@ export function MigrateDialog({ machine, onClose }) {
   );
   const [reason, setReason] = useState("");
   const [limit, setLimit] = useState("");
+  const [pause, setPause] = useState("");
   /** @type {Ref<HTMLElement>} */
   const fields = useRef();
   const repositories = usePool().list("repositories");
   const offered = repositories.filter(({ servers }) => servers.some((server) => server !== machine.server));
   const go = (/** @type {string} */ server) => {
     if (![...(fields.current?.querySelectorAll("input") ?? [])].every((input) => input.reportValidity())) return;
-    withReason(reason, () => act(machine, "migrate", { server, repository, bandwidthMiB: Number(limit) || undefined }));
+    const limits = { bandwidthMiB: Number(limit) || undefined, maxPauseMilliseconds: Number(pause) || undefined };
+    withReason(reason, () => act(machine, "migrate", { server, repository, ...limits }));
     onClose();
   };
   return html`
@@ -133,6 +135,17 @@ export function MigrateDialog({ machine, onClose }) {
             <${ReasonField} value=${reason} onInput=${(event) => setReason(event.target.value)} />
             <${Field} label="Limit in MiB/s" type="number" min="1" value=${limit} onInput=${({ target }) => setLimit(target.value)} />
           </div>
+          ${value.isLive && html`
+            <${Field}
+              label="Longest pause in ms"
+              type="number"
+              min="100"
+              max="3600000"
+              value=${pause}
+              onInput=${({ target }) => setPause(target.value)}
+              help="Optional. The migration gives up rather than pause the guest for longer."
+            />
+          `}
         `}
       </div>
       <footer>

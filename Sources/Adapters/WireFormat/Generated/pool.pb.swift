@@ -2109,6 +2109,14 @@ nonisolated struct WireObserved: Sendable {
     set {observation = .startOverdue(newValue)}
   }
 
+  var arrived: WireGuestPause {
+    get {
+      if case .arrived(let v)? = observation {return v}
+      return WireGuestPause()
+    }
+    set {observation = .arrived(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Observation: Equatable, Sendable {
@@ -2125,6 +2133,7 @@ nonisolated struct WireObserved: Sendable {
     case deviceChanged(UInt64)
     case rebootedDomain(UInt32)
     case startOverdue(Bool)
+    case arrived(WireGuestPause)
 
   }
 
@@ -2229,6 +2238,15 @@ nonisolated struct WireMigrateMachine: Sendable {
   /// Clears the value of `repository`. Subsequent reads from it will return its default value.
   mutating func clearRepository() {self._repository = nil}
 
+  var pauseLimit: WirePauseLimit {
+    get {_pauseLimit ?? WirePauseLimit()}
+    set {_pauseLimit = newValue}
+  }
+  /// Returns true if `pauseLimit` has been explicitly set.
+  var hasPauseLimit: Bool {self._pauseLimit != nil}
+  /// Clears the value of `pauseLimit`. Subsequent reads from it will return its default value.
+  mutating func clearPauseLimit() {self._pauseLimit = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2236,6 +2254,57 @@ nonisolated struct WireMigrateMachine: Sendable {
   fileprivate var _target: String? = nil
   fileprivate var _bandwidth: Int64? = nil
   fileprivate var _repository: String? = nil
+  fileprivate var _pauseLimit: WirePauseLimit? = nil
+}
+
+nonisolated struct WirePauseLimit: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var limit: WirePauseLimit.OneOf_Limit? = nil
+
+  var requestedMilliseconds: Int64 {
+    get {
+      if case .requestedMilliseconds(let v)? = limit {return v}
+      return 0
+    }
+    set {limit = .requestedMilliseconds(newValue)}
+  }
+
+  var automatic: Bool {
+    get {
+      if case .automatic(let v)? = limit {return v}
+      return false
+    }
+    set {limit = .automatic(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Limit: Equatable, Sendable {
+    case requestedMilliseconds(Int64)
+    case automatic(Bool)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireGuestPause: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var milliseconds: Int64 = 0
+
+  var slowedMilliseconds: Int64 = 0
+
+  var slowedToPercent: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireMigrationReported: Sendable {
@@ -2321,11 +2390,21 @@ nonisolated struct WireMigration: Sendable {
   /// Clears the value of `bandwidth`. Subsequent reads from it will return its default value.
   mutating func clearBandwidth() {self._bandwidth = nil}
 
+  var pauseLimit: WirePauseLimit {
+    get {_pauseLimit ?? WirePauseLimit()}
+    set {_pauseLimit = newValue}
+  }
+  /// Returns true if `pauseLimit` has been explicitly set.
+  var hasPauseLimit: Bool {self._pauseLimit != nil}
+  /// Clears the value of `pauseLimit`. Subsequent reads from it will return its default value.
+  mutating func clearPauseLimit() {self._pauseLimit = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _bandwidth: Int64? = nil
+  fileprivate var _pauseLimit: WirePauseLimit? = nil
 }
 
 /// The leftover of an ended migration on a server.
@@ -8674,6 +8753,30 @@ nonisolated struct WireTransferEnd: Sendable {
   fileprivate var _cause: String? = nil
 }
 
+/// The guest's pause so far, and the time since the sender got `transfer_accepted`. It is sent only in a pool of format 2.
+nonisolated struct WireTransferPause: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var pause: WireGuestPause {
+    get {_pause ?? WireGuestPause()}
+    set {_pause = newValue}
+  }
+  /// Returns true if `pause` has been explicitly set.
+  var hasPause: Bool {self._pause != nil}
+  /// Clears the value of `pause`. Subsequent reads from it will return its default value.
+  mutating func clearPause() {self._pause = nil}
+
+  var sentAfterMilliseconds: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _pause: WireGuestPause? = nil
+}
+
 nonisolated struct WirePeerFrame: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -8867,6 +8970,14 @@ nonisolated struct WirePeerFrame: @unchecked Sendable {
     set {_uniqueStorage()._kind = .transferEnd(newValue)}
   }
 
+  var transferPause: WireTransferPause {
+    get {
+      if case .transferPause(let v)? = _storage._kind {return v}
+      return WireTransferPause()
+    }
+    set {_uniqueStorage()._kind = .transferPause(newValue)}
+  }
+
   /// The session of the sender's present run.
   var session: UInt64 {
     get {
@@ -8959,6 +9070,7 @@ nonisolated struct WirePeerFrame: @unchecked Sendable {
     /// The memory of a domain. Empty if there is nothing to send at the moment.
     case transferBytes(Data)
     case transferEnd(WireTransferEnd)
+    case transferPause(WireTransferPause)
     /// The session of the sender's present run.
     case session(UInt64)
     /// The receiver passes this message on to another server.
@@ -16599,7 +16711,7 @@ nonisolated extension WireStopped: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Observed"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}running\0\u{1}paused\0\u{2}\u{2}stopped\0\u{1}ended\0\u{1}resized\0\u{1}failed\0\u{1}waiting\0\u{1}dumped\0\u{1}suspended\0\u{4}\u{6}device_changed\0\u{3}rebooted_domain\0\u{3}start_overdue\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}running\0\u{1}paused\0\u{2}\u{2}stopped\0\u{1}ended\0\u{1}resized\0\u{1}failed\0\u{1}waiting\0\u{1}dumped\0\u{1}suspended\0\u{4}\u{6}device_changed\0\u{3}rebooted_domain\0\u{3}start_overdue\0\u{1}arrived\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16732,6 +16844,19 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
           self.observation = .startOverdue(v)
         }
       }()
+      case 23: try {
+        var v: WireGuestPause?
+        var hadOneofValue = false
+        if let current = self.observation {
+          hadOneofValue = true
+          if case .arrived(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.observation = .arrived(v)
+        }
+      }()
       default: break
       }
     }
@@ -16802,6 +16927,10 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
     case .startOverdue?: try {
       guard case .startOverdue(let v)? = self.observation else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 22)
+    }()
+    case .arrived?: try {
+      guard case .arrived(let v)? = self.observation else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
     }()
     case nil: break
     }
@@ -16924,7 +17053,7 @@ nonisolated extension WireSavedStateRemoved: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireMigrateMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MigrateMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}bandwidth\0\u{2}s\u{3}repository\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}bandwidth\0\u{2}s\u{3}repository\0\u{3}pause_limit\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16935,6 +17064,7 @@ nonisolated extension WireMigrateMachine: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularStringField(value: &self._target) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self._bandwidth) }()
       case 245: try { try decoder.decodeSingularStringField(value: &self._repository) }()
+      case 246: try { try decoder.decodeSingularMessageField(value: &self._pauseLimit) }()
       default: break
       }
     }
@@ -16954,6 +17084,9 @@ nonisolated extension WireMigrateMachine: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._repository {
       try visitor.visitSingularStringField(value: v, fieldNumber: 245)
     } }()
+    try { if let v = self._pauseLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 246)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16961,6 +17094,104 @@ nonisolated extension WireMigrateMachine: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._target != rhs._target {return false}
     if lhs._bandwidth != rhs._bandwidth {return false}
     if lhs._repository != rhs._repository {return false}
+    if lhs._pauseLimit != rhs._pauseLimit {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePauseLimit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PauseLimit"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}requested_milliseconds\0\u{1}automatic\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Int64?
+        try decoder.decodeSingularInt64Field(value: &v)
+        if let v = v {
+          if self.limit != nil {try decoder.handleConflictingOneOf()}
+          self.limit = .requestedMilliseconds(v)
+        }
+      }()
+      case 2: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.limit != nil {try decoder.handleConflictingOneOf()}
+          self.limit = .automatic(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.limit {
+    case .requestedMilliseconds?: try {
+      guard case .requestedMilliseconds(let v)? = self.limit else { preconditionFailure() }
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
+    }()
+    case .automatic?: try {
+      guard case .automatic(let v)? = self.limit else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePauseLimit, rhs: WirePauseLimit) -> Bool {
+    if lhs.limit != rhs.limit {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGuestPause: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".GuestPause"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}milliseconds\0\u{3}slowed_milliseconds\0\u{3}slowed_to_percent\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.milliseconds) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.slowedMilliseconds) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.slowedToPercent) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.milliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.milliseconds, fieldNumber: 1)
+    }
+    if self.slowedMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.slowedMilliseconds, fieldNumber: 2)
+    }
+    if self.slowedToPercent != 0 {
+      try visitor.visitSingularInt64Field(value: self.slowedToPercent, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireGuestPause, rhs: WireGuestPause) -> Bool {
+    if lhs.milliseconds != rhs.milliseconds {return false}
+    if lhs.slowedMilliseconds != rhs.slowedMilliseconds {return false}
+    if lhs.slowedToPercent != rhs.slowedToPercent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -17095,7 +17326,7 @@ nonisolated extension WireLeftoverGone: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireMigration: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Migration"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}session\0\u{1}epoch\0\u{3}is_live\0\u{1}bandwidth\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}session\0\u{1}epoch\0\u{3}is_live\0\u{1}bandwidth\0\u{3}pause_limit\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17108,6 +17339,7 @@ nonisolated extension WireMigration: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.isLive) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self._bandwidth) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._pauseLimit) }()
       default: break
       }
     }
@@ -17133,6 +17365,9 @@ nonisolated extension WireMigration: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._bandwidth {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._pauseLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17142,6 +17377,7 @@ nonisolated extension WireMigration: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.epoch != rhs.epoch {return false}
     if lhs.isLive != rhs.isLive {return false}
     if lhs._bandwidth != rhs._bandwidth {return false}
+    if lhs._pauseLimit != rhs._pauseLimit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -28705,9 +28941,48 @@ nonisolated extension WireTransferEnd: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
+nonisolated extension WireTransferPause: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".TransferPause"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pause\0\u{3}sent_after_milliseconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._pause) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.sentAfterMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._pause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.sentAfterMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.sentAfterMilliseconds, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireTransferPause, rhs: WireTransferPause) -> Bool {
+    if lhs._pause != rhs._pause {return false}
+    if lhs.sentAfterMilliseconds != rhs.sentAfterMilliseconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}raft\0\u{1}forward\0\u{3}forward_refused\0\u{3}state_digest\0\u{1}goodbye\0\u{1}members\0\u{3}members_wanted\0\u{2}%progress\0\u{3}progress_wanted\0\u{3}progress_told\0\u{3}clock_milliseconds\0\u{4}\u{16}console_call\0\u{3}console_accepted\0\u{3}console_bytes\0\u{3}console_end\0\u{4}\u{7}transfer_call\0\u{3}transfer_accepted\0\u{3}transfer_bytes\0\u{3}transfer_end\0\u{1}session\0\u{1}relay\0\u{1}relayed\0\u{4}\u{18}entry_wanted\0\u{3}committed_entry\0\u{3}lease_request\0\u{3}lease_answer\0\u{3}slots_wanted\0\u{3}slots_read\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}raft\0\u{1}forward\0\u{3}forward_refused\0\u{3}state_digest\0\u{1}goodbye\0\u{1}members\0\u{3}members_wanted\0\u{2}%progress\0\u{3}progress_wanted\0\u{3}progress_told\0\u{3}clock_milliseconds\0\u{4}\u{16}console_call\0\u{3}console_accepted\0\u{3}console_bytes\0\u{3}console_end\0\u{4}\u{7}transfer_call\0\u{3}transfer_accepted\0\u{3}transfer_bytes\0\u{3}transfer_end\0\u{1}session\0\u{1}relay\0\u{1}relayed\0\u{4}\u{18}entry_wanted\0\u{3}committed_entry\0\u{3}lease_request\0\u{3}lease_answer\0\u{3}slots_wanted\0\u{3}slots_read\0\u{3}transfer_pause\0")
 
   fileprivate class _StorageClass {
     var _kind: WirePeerFrame.OneOf_Kind?
@@ -29062,6 +29337,19 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
             _storage._kind = .slotsRead(v)
           }
         }()
+        case 116: try {
+          var v: WireTransferPause?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .transferPause(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .transferPause(v)
+          }
+        }()
         default: break
         }
       }
@@ -29190,6 +29478,10 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case .slotsRead?: try {
         guard case .slotsRead(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 115)
+      }()
+      case .transferPause?: try {
+        guard case .transferPause(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 116)
       }()
       case nil: break
       }

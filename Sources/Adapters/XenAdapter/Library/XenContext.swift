@@ -40,6 +40,28 @@ final class XenContext {
     /// Whether libxl has given up waiting for a script or a device model in this call.
     var hasTimedOut: Bool { log.hasTimedOut }
 
+    private final class ProgressReader {
+        let read: (SaveProgress) -> Void
+
+        init(_ read: @escaping (SaveProgress) -> Void) { self.read = read }
+    }
+
+    /// Makes a call of libxl, and passes on the progress of its save helper. `read` runs inside the call, and must use another context.
+    func call(_ body: () -> Int32, readingProgress read: @escaping (SaveProgress) -> Void) -> Int32 {
+        let reader: Unmanaged<ProgressReader> = .passRetained(ProgressReader(read))
+        logger.pointee.progress_context = reader.toOpaque()
+        logger.pointee.progress = { context, doing, done, total in
+            guard let context else { return }
+            let reader: ProgressReader = Unmanaged<ProgressReader>.fromOpaque(context).takeUnretainedValue()
+            for progress in SaveProgress.read(String(cString: doing), done: done, total: total) { reader.read(progress) }
+        }
+        defer {
+            logger.pointee.progress = nil
+            reader.release()
+        }
+        return body()
+    }
+
     /// Throws an error unless `code` is 0.
     ///
     /// - Parameter action: the failed action, as the words after "could not".

@@ -1,18 +1,29 @@
 import AgentCore
 package import AgentPorts
+import CXenControl
 import CXenLight
+import Logging
 package import PoolModel
+import Synchronization
 
 extension XenHypervisor {
     package func send(
         _ domain: UInt32, _ transfer: DomainTransfer, to stream: any TransferStream
     ) async -> DomainOperationResult {
         let operation = DomainOperation.sendDomain(domain: domain, transfer)
-        return await move(operation, stream) { socket in
-            await socket.pump(to: stream)
+        let watch: SendWatch = SendWatch(transfer, stream)
+        let result: DomainOperationResult = await move(operation, stream) { socket in
+            await withDiscardingTaskGroup(returning: PumpEnd.self) { group in
+                group.addTask { await watch.keepTime() }
+                let end: PumpEnd = await socket.pump(to: stream)
+                group.cancelAll()
+                return end
+            }
         } with: { socket, context throws(XenFailure) in
-            try self.send(domain, transfer, to: socket.libxls, operation.words, context)
+            try self.send(domain, transfer, to: socket.libxls, watch, operation.words, context)
         }
+        if result == .done, let pause: GuestPause = watch.pause { stream.announce(pause) }
+        return result
     }
 
     package func receive(
@@ -51,7 +62,7 @@ extension XenHypervisor {
     /// Lets libxl suspend a domain into a descriptor. The guest is never resumed here, even after a failure: the other end may have all of
     /// its memory.
     private func send(
-        _ domain: UInt32, _ transfer: DomainTransfer, to descriptor: Int32, _ what: String, _ context: XenContext
+        _ domain: UInt32, _ transfer: DomainTransfer, to descriptor: Int32, _ watch: SendWatch, _ what: String, _ context: XenContext
     ) throws(XenFailure) {
         try requireOwnership(of: domain, what, context)
         guard try !isSuspended(domain, what, context) else {
@@ -63,9 +74,42 @@ extension XenHypervisor {
         // resume it. The mark stays after a failure: the guest may still suspend itself after libxl has stopped waiting.
         try XenStore(library).write("\(transfer.epoch)", to: "/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let flags = transfer.isLive ? LIBXL_SUSPEND_LIVE : 0
-        try context.require(library.libxl.libxl_domain_suspend(context.handle, domain, descriptor, flags, nil), what)
+        let scheduling: DomainScheduling = DomainScheduling(domain: domain, context: try XenContext(library), lock: schedulingLock)
+        // Otherwise the cap that an earlier migration has left would count as the guest's own.
+        try scheduling.endSlowdown()
+        let brake: GuestBrake = GuestBrake(scheduling, watch, log)
+        memory.withLock { _ = $0.sending.insert(domain) }
+        let code: Int32 = context.call(
+            { library.libxl.libxl_domain_suspend(context.handle, domain, descriptor, flags, nil) }, readingProgress: { brake.take($0) })
+        let isReleased: Bool = brake.release()
+        memory.withLock { memory in
+            memory.sending.remove(domain)
+            if !isReleased { memory.mayHaveSlowedGuests = true }
+        }
+        // A closed socket kills libxl's helper before it has cleaned up. The guest would go on without large pages.
+        if code != 0, transfer.isLive, !ovm_end_dirty_log("libxenctrl.so.\(XenLibraryNames.release)", domain) {
+            log.warning("Xen could not stop recording the changed memory of domain \(domain) after its failed migration.")
+        }
+        try context.require(code, what)
         // The pump holds the last bytes back until this call has ended. The other server opens the disks only after it has received them.
         try syncDisks(of: domain, what)
+    }
+
+    /// Gives each guest its own cap back that a killed agent, or a failed call, has left slowed down.
+    func endSlowdowns(among domains: [DomainReport], _ context: XenContext) {
+        guard memory.withLock({ $0.mayHaveSlowedGuests }) else { return }
+        let sending: Set<UInt32> = memory.withLock { memory in
+            memory.mayHaveSlowedGuests = false
+            return memory.sending
+        }
+        for report in domains where report.ownership != nil && report.state != .dying && !sending.contains(report.domain) {
+            do throws(XenFailure) {
+                try DomainScheduling(domain: report.domain, context: context, lock: schedulingLock).endSlowdown()
+            } catch {
+                log.warning("\(error.sentence) The agent will try again.", metadata: ["domain": "\(report.domain)"])
+                memory.withLock { $0.mayHaveSlowedGuests = true }
+            }
+        }
     }
 
     /// Whether the agent suspended a domain in order to send it.

@@ -14,6 +14,10 @@ struct HostMemory {
     var domains: [UInt32: KnownDomain] = [:]
     /// Whether this run has closed the disks that a killed agent has left open.
     var hasReleasedDisks: Bool = false
+    /// The domains whose memory libxl sends now.
+    var sending: Set<UInt32> = []
+    /// Whether a migration that has ended may have left its guest slowed down.
+    var mayHaveSlowedGuests: Bool = true
     /// The memory of Xen, Domain-0 and unmanaged domains at the last reliable count.
     var reserved: Mebibytes?
     /// The storage roots at the last answer of their file systems.

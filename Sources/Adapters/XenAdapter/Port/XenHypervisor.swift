@@ -14,6 +14,7 @@ package final class XenHypervisor: HypervisorPort {
     /// The data that this adapter keeps between calls.
     let memory = Mutex(HostMemory())
     let deviceClaims = DeviceClaims()
+    let schedulingLock: DomainScheduling.Lock = DomainScheduling.Lock()
     private let storageRoots: [String]
     /// The threads for reading domains and server resources.
     private let lookers = CallThreads(most: 4, mostWaiting: 64)
@@ -86,7 +87,9 @@ package final class XenHypervisor: HypervisorPort {
                 self.releaseDisksOfGoneDomains(try XenStore(self.library), context)
                 self.memory.withLock { $0.hasReleasedDisks = true }
             }
-            return try self.list(context)
+            let domains: [DomainReport] = try self.list(context)
+            self.endSlowdowns(among: domains, context)
+            return domains
         }
     }
 

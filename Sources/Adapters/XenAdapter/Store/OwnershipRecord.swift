@@ -20,6 +20,8 @@ package enum OwnershipRecord {
     /// The node that marks a domain being sent to another server, or one whose suspend failed. It holds the epoch there, or that of the
     /// saved state. It stays until the agent resumes the suspended guest or suspends it to a saved state.
     static let sendNode = "ovm/send"
+    /// The node with the guest's own cap, while a migration slows the guest down.
+    static let ownCapNode = "ovm/own-cap"
     /// The folder with the owners of domains that are being built, by UUID. Xen has a domain slightly earlier than xenstore.
     private static let buildingFolder = "/tool/ovm/building"
     /// The longest record in bytes: the version, a UUID and two 64-bit numbers.

@@ -28,6 +28,7 @@ extension MachineTable {
         let servers = table.directory
         return switch observation {
         case .running: machine.reported(isPaused: false, servers)
+        case .arrived(let pause): machine.reported(isPaused: false, after: pause, servers)
         case .paused: machine.reported(isPaused: true, servers)
         case .suspended: machine.suspended(servers)
         case .stopped(let reason, let cause):

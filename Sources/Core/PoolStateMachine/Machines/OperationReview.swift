@@ -108,6 +108,10 @@ struct OperationReview {
         if let bandwidth = wish.bandwidth, !(1...MigrationRequest.mostBandwidth).contains(bandwidth) {
             throw Refused(.invalidValue, .bandwidthOutOfRange(limit: MigrationRequest.mostBandwidth, bandwidth: bandwidth))
         }
+        if let pause: Int = wish.pauseLimit?.milliseconds, !PauseLimit.range.contains(pause) {
+            throw Refused(
+                .invalidValue, .pauseLimitOutOfRange(least: PauseLimit.range.lowerBound, limit: PauseLimit.range.upperBound, pause: pause))
+        }
         let wanted = try wish.target.map { (reference) throws(Refused) in try state.serverTable.host(reference).id }
         try machine.requireMovable()
         guard let placement = machine.placement, let source = state.servers[placement.server], source.isSessionOpen, source.isReachable,
@@ -119,10 +123,14 @@ struct OperationReview {
         if outlook.decision.chosen == nil { try DiskMoveReview(state).explainRefusal(of: machine, to: wanted, carriage) }
         let target = try state.placer.chosen(
             for: machine, state.placer.shown(outlook.decision, to: state.visibility(of: principal)), wanted)
+        guard outlook.isLive || wish.pauseLimit == nil else {
+            throw Refused(.machineStateForbids, .pauseLimitNeedsLiveMigration(vm: machine.name, server: source.name))
+        }
         var moved = machine
         moved.migratedAt = state.poolTime
         let step = moved.migrate(
-            to: target.id, isLive: outlook.isLive, bandwidth: wish.bandwidth, task: state.context.newTask, state.directory)
+            to: target.id, isLive: outlook.isLive, bandwidth: wish.bandwidth, pauseLimit: wish.pauseLimit, task: state.context.newTask,
+            state.directory)
         return (step, outlook.disks)
     }
 

@@ -101,8 +101,10 @@ extension PoolState {
         do throws(Refused) {
             // A shutdown has no time for disks, and no balance is worth copying them.
             let carriage: DiskCarriage = job.kind == .shutDownServer || job.kind == .balance ? .none : .ifNeeded
+            var wish: MigrationRequest = MigrationRequest(target: move.target)
+            if job.kind == .balance, watchesMigrationPauses { wish.pauseLimit = .automatic }
             _ = try DiskMover.migrate(
-                move.machine, MigrationRequest(target: move.target), carriage, isRequested: false,
+                move.machine, wish, carriage, isRequested: false,
                 liftsUsersLimits: job.reboot != nil && (job.stage == .leaving || isInUsersAffinity(move.machine)), &self)
         } catch {
             job.giveUp(move.machine, cause: error.refusal.message)

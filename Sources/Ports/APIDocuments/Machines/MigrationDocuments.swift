@@ -4,6 +4,7 @@ package struct MigrationDocument: APIObject {
     package var to: String
     package var isLive: Bool
     package var bandwidthMiB: Int?
+    package var maxPauseMilliseconds: Int?
 
     package static let schema = SchemaNotes(
         "Migration", "A current migration.",
@@ -11,9 +12,11 @@ package struct MigrationDocument: APIObject {
             Field("to", "The target server."),
             Field("isLive", "Whether the guest continues to run during the migration."),
             Field("bandwidthMiB", "The bandwidth limit in MiB per second; no limit if absent."),
+            Field("maxPauseMilliseconds", "The migration gives up rather than pause the guest for longer; no limit if absent."),
         ])
 
-    package init(to: String, isLive: Bool, bandwidthMiB: Int?) {
+    package init(to: String, isLive: Bool, bandwidthMiB: Int?, maxPauseMilliseconds: Int? = nil) {
+        self.maxPauseMilliseconds = maxPauseMilliseconds
         self.to = to
         self.isLive = isLive
         self.bandwidthMiB = bandwidthMiB
@@ -24,6 +27,7 @@ package struct MigrateMachineRequest: APIObject {
     package var server: String?
     package var repository: String?
     package var bandwidthMiB: Int?
+    package var maxPauseMilliseconds: Int?
 
     package static let schema = SchemaNotes(
         "MigrateMachine", "Options of a migration.",
@@ -33,9 +37,13 @@ package struct MigrateMachineRequest: APIObject {
                 "repository", .repositoryName,
                 "The repository for the disks that the target does not see. If absent, the pool chooses local ones for local disks."),
             Field("bandwidthMiB", .whole(1...MigrationRequest.mostBandwidth), "The bandwidth limit in MiB per second; no limit if absent."),
+            Field(
+                "maxPauseMilliseconds", .whole(PauseLimit.range),
+                "The migration gives up if the copy of the last memory would pause the guest for longer; no limit if absent."),
         ])
 
-    package init(server: String? = nil, repository: String? = nil, bandwidthMiB: Int? = nil) {
+    package init(server: String? = nil, repository: String? = nil, bandwidthMiB: Int? = nil, maxPauseMilliseconds: Int? = nil) {
+        self.maxPauseMilliseconds = maxPauseMilliseconds
         self.repository = repository
         self.server = server
         self.bandwidthMiB = bandwidthMiB

@@ -11,6 +11,7 @@ package struct TaskDocument: PageElement {
     package var startedAt: APITime
     package var endedAt: APITime?
     package var progress: TaskProgressDocument?
+    package var pauseMilliseconds: Int64?
 
     package static let listKey = "tasks"
     package static let schema = SchemaNotes(
@@ -30,6 +31,7 @@ package struct TaskDocument: PageElement {
             Field(
                 "progress",
                 "The progress that the server reported. Absent if the task has ended or if there was no report in the last seconds."),
+            Field("pauseMilliseconds", "The time for which a migration has paused the guest. Absent if it was not measured."),
         ])
 
     package init(

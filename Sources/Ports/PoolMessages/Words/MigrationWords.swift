@@ -13,6 +13,10 @@ enum MigrationWords {
         Virtual machine {vm} cannot migrate, because its status is {status}. => [To {operation} the machine, run `ovm vm {operation} \
         {vm}`.]{@vm-{operation} {vm}}
         """,
+        .guestArrived: """
+        The guest runs on server {server} now. The migration paused it for {pauseMilliseconds:wait}.{slowedMilliseconds? Before that, its \
+        CPUs were slowed down for {slowedMilliseconds:wait}, to as little as {slowedToPercent} %.}
+        """,
         .guestStillOnSource: "The hypervisor reported success, but the guest still runs on the source server.",
         .hasMigrated: "Virtual machine {vm} has migrated from server {source} to server {target}.",
         .machineHasLeftover:
@@ -34,6 +38,12 @@ enum MigrationWords {
         Server {server} sent an outdated report about a migration of virtual machine {vm}. => The pool ignored the report. No action is \
         needed.
         """,
+        .pauseLimitNeedsLiveMigration: """
+        The migration of virtual machine {vm} cannot limit the pause, because server {server} pauses this type of guest for the whole \
+        transfer. => Migrate the machine without a limit for the pause.
+        """,
+        .pauseLimitOutOfRange:
+            "The limit for the pause must be {least} to {limit} ms, but the request has {pause} ms. => Choose a value in this range.",
         .resizingBeforeMigration: """
         The memory or CPUs of virtual machine {vm} are being changed. => Wait until the current operation is done{task?[ (`ovm task watch \
         {task}`)]{@task-watch {task}}}, then migrate the machine.

@@ -211,7 +211,8 @@ package enum MachineText {
 
     private static func words(_ migration: MigrationDocument) -> String {
         let limit = migration.bandwidthMiB.map { ", at most \($0) MiB/s" } ?? ""
-        return "\(migration.to), \(migration.isLive ? "while it runs" : "paused")\(limit)"
+        let pause: String = migration.maxPauseMilliseconds.map { ", with a pause of at most \($0) ms" } ?? ""
+        return "\(migration.to), \(migration.isLive ? "while it runs" : "paused")\(limit)\(pause)"
     }
 
     /// The warning before a viewer waits for the display of a machine that has no domain; nil if it has one.

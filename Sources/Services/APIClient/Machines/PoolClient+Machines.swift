@@ -75,12 +75,12 @@ extension PoolClient {
     /// - Parameters:
     ///   - server: the target server; nil to choose the best one.
     ///   - bandwidthMiB: the maximum bandwidth in MiB/s.
-    package func migrateMachine(_ name: String, to server: String?, repository: String? = nil, bandwidthMiB: Int?) async throws(ClientError)
-        -> TaskDocument
-    {
-        try await call(
-            API.migrateMachine, name, body: MigrateMachineRequest(server: server, repository: repository, bandwidthMiB: bandwidthMiB)
-        ).task
+    package func migrateMachine(
+        _ name: String, to server: String?, repository: String? = nil, bandwidthMiB: Int?, maxPauseMilliseconds: Int? = nil
+    ) async throws(ClientError) -> TaskDocument {
+        let request: MigrateMachineRequest = MigrateMachineRequest(
+            server: server, repository: repository, bandwidthMiB: bandwidthMiB, maxPauseMilliseconds: maxPauseMilliseconds)
+        return try await call(API.migrateMachine, name, body: request).task
     }
 
     /// Checks whether a virtual machine can migrate, and returns the obstacles.

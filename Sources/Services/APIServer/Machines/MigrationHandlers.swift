@@ -20,10 +20,14 @@ struct MigrationHandlers: Handlers {
         if let bandwidth = wanted.bandwidthMiB {
             try RequestValues.check(bandwidth, "bandwidth", 1...MigrationRequest.mostBandwidth, unit: "MiB/s")
         }
+        if let pause: Int = wanted.maxPauseMilliseconds {
+            try RequestValues.check(pause, "limit for the pause", PauseLimit.range, unit: "ms")
+        }
         let target = try wanted.server.map { (name) throws(APIRefusal) in try References.server(named: name) }
         let repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
-        return try await MachineActionHandlers(api: api).beginTask(
-            .migrate(MigrationRequest(to: target, bandwidth: wanted.bandwidthMiB, repository: repository)), request)
+        var wish: MigrationRequest = MigrationRequest(to: target, bandwidth: wanted.bandwidthMiB, repository: repository)
+        wish.pauseLimit = wanted.maxPauseMilliseconds.map { PauseLimit.requested(milliseconds: $0) }
+        return try await MachineActionHandlers(api: api).beginTask(.migrate(wish), request)
     }
 
     /// Shows the expected result of a migration, and changes nothing.

@@ -99,6 +99,7 @@ extension TaskDocument {
         code = task.cause.isEmpty ? nil : task.cause.code
         arguments = task.cause.argumentsDocument
         remedy = shown.remedy
+        if case .number(let milliseconds)? = task.cause["pauseMilliseconds"] { pauseMilliseconds = milliseconds }
         if let job = state.maintenanceJob(task.id) { progress = TaskProgressDocument(job, state) }
         guard task.state == .running, let machine = task.machine.flatMap({ state.machine($0) }), let placement = machine.placement,
             placement.order?.task == task.id

@@ -169,7 +169,7 @@ struct MachineWarnings {
         else { return [] }
         var found = chosen.brokenRules.map { Message.migrationBreaksRule(vm: machine.name, server: chosen.name, breach: $0.breach) }
         if !outlook.isLive { found.append(.migrationPausesGuest(vm: machine.name, server: state.name(of: source))) }
-        if outlook.isLive, let warning = ofLongPause(bandwidth: wish.bandwidth) { found.append(warning) }
+        if outlook.isLive, wish.pauseLimit == nil, let warning = ofLongPause(bandwidth: wish.bandwidth) { found.append(warning) }
         if let carried = outlook.disks {
             for name in Set(carried.repositories.map(\.name)).sorted() {
                 let positions = carried.volumes.indices.filter { carried.repositories[$0].name == name }

@@ -10,6 +10,8 @@ struct DomainMover: Sendable {
     var disks: (any DiskCarrier)?
     /// It runs within the migration, so that a cancellation also ends the wait for storage.
     var diskGuard: DiskGuard?
+    /// Gets the pause so far of a guest that was received.
+    var onArrival: @Sendable (GuestPause) -> Void = { _ in }
 
     /// Carries out `.sendDomain` or `.receiveDomain`.
     ///
@@ -48,7 +50,10 @@ struct DomainMover: Sendable {
             switch operation {
             case .sendDomain(let domain, let transfer):
                 let before = transfer.diskSize.count
-                let stream = MeteredTransfer(try await transfers.openTransfer(transfer), at: transfer.bandwidth) { progress(before + $0) }
+                let opened: any TransferStream = try await transfers.openTransfer(transfer)
+                let stream = MeteredTransfer(opened, at: transfer.bandwidth, announcesPause: transfer.announcesPause) {
+                    progress(before + $0)
+                }
                 try await way.take(stream)
                 let lanes = try await DiskLanes(of: transfer, isSender: true, disks, transfers, way)
                 let result = await lanes.send(progress: progress) { await send(domain, transfer, stream, way) }
@@ -91,6 +96,7 @@ struct DomainMover: Sendable {
         }
         let result = await hypervisor.receive(specification, transfer, from: stream)
         guard case .done = result else { return await end(result, way) }
+        if let pause: GuestPause = await stream.announcedPause() { onArrival(pause) }
         stream.close(nil)
         return .done
     }

@@ -6,6 +6,7 @@ actor MeteredTransfer: TransferStream {
     private let base: any TransferStream
     private let progress: @Sendable (Int) -> Void
     private let clock: TransferClock
+    private let announcesPause: Bool
     private let began: Duration
     private var throttle: TransferThrottle?
     private var bytes = 0
@@ -15,12 +16,14 @@ actor MeteredTransfer: TransferStream {
 
     /// - Parameters:
     ///   - bandwidth: the limit for writing in MiB per second; nil for no limit.
+    ///   - announcesPause: whether the other end can read the guest's pause.
     ///   - progress: receives the transferred MiB, about once a second while data flows.
     init(
-        _ base: any TransferStream, at bandwidth: Int?, clock: TransferClock = TransferClock(),
+        _ base: any TransferStream, at bandwidth: Int?, announcesPause: Bool = false, clock: TransferClock = TransferClock(),
         _ progress: @escaping @Sendable (Int) -> Void
     ) {
         self.base = base
+        self.announcesPause = announcesPause
         self.clock = clock
         self.progress = progress
         began = clock.now()
@@ -54,6 +57,8 @@ actor MeteredTransfer: TransferStream {
         }
     }
 
+    nonisolated func announce(_ pause: GuestPause) { if announcesPause { base.announce(pause) } }
+    func announcedPause() async -> GuestPause? { await base.announcedPause() }
     func finish() async throws(TransferFailure) { try await base.finish() }
     nonisolated func close(_ failure: TransferFailure?) { base.close(failure) }
 

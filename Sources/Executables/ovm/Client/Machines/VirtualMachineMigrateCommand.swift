@@ -11,6 +11,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
               ovm vm migrate web01            # to the best server
               ovm vm migrate web01 bravo      # the same as --to bravo
               ovm vm migrate web01 --to bravo --bandwidth 100
+              ovm vm migrate db01 --max-pause 500ms
               ovm vm migrate web01 --to bravo --repository bravo-ssd
               ovm vm migrate --server alpha --status Running
 
@@ -21,6 +22,9 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
             A virtual machine normally keeps running while it migrates. However, some types of guest do not support live migration. \
             For these types, the command warns you and pauses the guest during the migration. \
             A virtual machine never runs on two servers at once, even if a server or an agent fails.
+
+            At the end, the guest pauses while the last changes of its memory are copied. The command prints that pause. \
+            If the guest changes its memory faster than the network copies it, the migration slows the guest's CPUs down.
 
             Disks in a local repository go along to a local repository of the target server. They are copied while the guest runs.
 
@@ -42,6 +46,10 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     var repository: String?
     @Option(help: ArgumentHelp("The maximum bandwidth in MiB/s, 1 to 100000 (default: no limit).", valueName: "mib"))
     var bandwidth: Int?
+    @Option(
+        help: ArgumentHelp(
+            "Give up if the last copy would pause the guest for longer, such as 500ms or 2s (default: no limit).", valueName: "time"))
+    var maxPause: PauseArgument?
 
     func run() async throws {
         if selection.dryRun { return try await showCheck() }
@@ -50,7 +58,8 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
             let to = order.server
             let run = MachineOperationRun(options.client, reason, wait, order.machines, verb: "migrate", word: "migrating")
             try await run.run(client, console) { client, name throws(ClientError) in
-                try await client.migrateMachine(name, to: to, repository: repository, bandwidthMiB: bandwidth)
+                try await client.migrateMachine(
+                    name, to: to, repository: repository, bandwidthMiB: bandwidth, maxPauseMilliseconds: maxPause?.milliseconds)
             }
         }
 
@@ -114,6 +123,21 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
                 if found.chosen == nil || found.blockedReason != nil { isPossible = false }
             }
             if !isPossible { throw ExitCode(1) }
+        }
+    }
+}
+
+/// The length of a pause on the command line: `500ms`, `2s` or `1m`. It needs a unit, because a bare number could mean either.
+struct PauseArgument: ExpressibleByArgument, Sendable {
+    let milliseconds: Int
+
+    init?(argument: String) {
+        if argument.hasSuffix("ms") {
+            guard let count: Int = Int(argument.dropLast(2)) else { return nil }
+            milliseconds = count
+        } else {
+            guard argument.last?.isLetter == true, let time: TimeArgument = TimeArgument(argument: argument) else { return nil }
+            milliseconds = Int(Int32(clamping: time.seconds)) * 1_000
         }
     }
 }

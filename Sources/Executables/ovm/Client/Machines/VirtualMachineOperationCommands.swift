@@ -186,7 +186,8 @@ struct MachineOperationRun {
         }
         let ended = try await client.finish(task.id)
         let machine = try await client.machine(name, after: ended, isAwaited: false)
-        try console.confirm(machine, MachineText.sentence(of: machine))
+        let arrival: String? = ended.pauseMilliseconds == nil ? nil : ended.cause.map { "\(name) has migrated. \($0)" }
+        try console.confirm(machine, arrival ?? MachineText.sentence(of: machine))
         Console.warn(machine.nextStart?.blockedReason.map { ["Its saved change cannot take effect now. \($0)"] })
     }
 }

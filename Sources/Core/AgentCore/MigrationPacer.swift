@@ -1,0 +1,185 @@
+package import PoolModel
+
+/// Decides during the transfer of a guest's memory how far to slow the guest down, and when to give up. It also measures the pause.
+///
+/// Xen copies all memory, and then four times the pages that have changed during the round before. It then suspends the guest, and copies
+/// the rest. It stops earlier only at a round of fewer than 50 pages (`simple_precopy_policy` in xg_sr_save.c).
+///
+/// So each round should be smaller than the one before, by a factor that makes the rest small enough. A guest changes about as many pages
+/// as it gets CPU time. The pacer compares the wanted factor with the last one, and changes the guest's cap in that proportion.
+///
+/// All times are from one clock.
+package struct MigrationPacer: Sendable {
+    private struct Round: Sendable {
+        let pages: Int
+        let began: Duration
+        let processorTime: Duration?
+    }
+
+    /// The cap that the guest should have now, in hundredths of one CPU. Nil for its own one.
+    package private(set) var cap: Int?
+    /// The expected pause, after the pacer has given up.
+    package private(set) var refusedPause: Duration?
+
+    private let memoryPages: Int
+    private let virtualCPUs: Int
+    private let ownCap: Int?
+    private let limit: PauseLimit?
+
+    private var round: Round?
+    /// The number of rounds that have begun while the guest ran.
+    private var rounds: Int = 0
+    private var copiedPages: Int = 0
+    private var copyTime: Duration = .zero
+    /// The guest's use of CPUs in the last round with its own cap, in hundredths of one CPU.
+    private var fullUse: Double = 0
+    private var lowestPercent: Int = 100
+    /// Whether the lowest cap has not made a round smaller. The guest then runs at its own speed again.
+    private var isSlowingFutile: Bool = false
+    private var slowedSince: Duration?
+    private var slowedTime: Duration = .zero
+    /// Xen asks the guest to suspend directly after its last report.
+    private var lastReport: Duration
+    private var suspension: (asked: Duration, done: Duration)?
+    private var isCopied: Bool = false
+
+    package static let pagesInMebibyte: Int = 256
+    private static let liveRounds: Int = 5
+    private static let smallRound: Int = 50
+    /// The pause that is short enough. It is also QEMU's default.
+    private static let goal: Duration = .milliseconds(300)
+    /// A round of this share of the one before shows only that the guest has changed all pages in use, perhaps many times.
+    private static let stagnant: Double = 0.95
+    /// The assumed number of these changes.
+    private static let hiddenRewrites: Double = 4
+
+    /// - Parameter ownCap: the guest's cap, in hundredths of one CPU. Nil without one.
+    package init(memory: Mebibytes, virtualCPUs: Int, ownCap: Int?, limit: PauseLimit?, at now: Duration) {
+        memoryPages = max(1, memory.count * Self.pagesInMebibyte)
+        self.virtualCPUs = max(1, virtualCPUs)
+        self.ownCap = ownCap
+        self.limit = limit
+        lastReport = now
+    }
+
+    /// Whether Xen suspends the guest after a round. The first round has the number 0.
+    package static func isLastLiveRound(_ number: Int, pages: Int) -> Bool { number >= liveRounds - 1 || pages < smallRound }
+
+    // MARK: Events
+
+    /// - Parameters:
+    ///   - pages: Xen's count. That of the first round includes the holes in the guest's address space.
+    ///   - processorTime: the CPU time that the guest has used since its start. Nil if it is unknown.
+    package mutating func beginRound(pages: Int, processorTime: Duration?, at now: Duration) {
+        guard refusedPause == nil else { return }
+        let next: Round = Round(pages: min(max(0, pages), memoryPages), began: now, processorTime: processorTime)
+        lastReport = now
+        if let suspension {
+            guard let rest: Duration = time(toCopy: next.pages) else { return }
+            return giveUp(ifLonger: now - suspension.done + rest, at: now)
+        }
+        let former: Round? = round
+        round = next
+        rounds += 1
+        if let former { steer(from: former, to: next) }
+    }
+
+    package mutating func endRound(at now: Duration) {
+        lastReport = now
+        guard suspension == nil else {
+            isCopied = true
+            return
+        }
+        guard let round else { return }
+        copiedPages += round.pages
+        copyTime += now - round.began
+        // The guest needs CPU time to suspend itself. Under a low cap, that would take seconds of the pause.
+        if Self.isLastLiveRound(rounds - 1, pages: round.pages) { setCap(nil, at: now) }
+    }
+
+    package mutating func guestSuspended(at now: Duration) {
+        suspension = (lastReport, now)
+        setCap(nil, at: now)
+    }
+
+    /// Gives up if the copy of the rest has taken too long. A transfer that hangs reports nothing.
+    package mutating func timePassed(to now: Duration) {
+        guard let suspension, !isCopied, refusedPause == nil else { return }
+        giveUp(ifLonger: now - suspension.done, at: now)
+    }
+
+    /// The pause so far. Nil before the guest is suspended.
+    package func pause(at now: Duration) -> GuestPause? {
+        suspension.map { GuestPause(now - $0.asked, slowedFor: slowedTime, toPercent: lowestPercent) }
+    }
+
+    // MARK: Decisions
+
+    private mutating func steer(from former: Round, to next: Round) {
+        guard former.pages > 0, next.began > former.began, let length: Duration = time(toCopy: next.pages) else { return }
+        let goal: Duration = min(Self.goal, limit.map { Duration.milliseconds($0.milliseconds) / 2 } ?? Self.goal)
+        let use: Double? = processorUse(from: former, to: next)
+        if cap == nil, let use { fullUse = use }
+        guard length > goal else { return }
+        let roundsLeft: Int = max(1, Self.liveRounds - rounds + 1)
+        let seen: Double = Double(next.pages) / Double(former.pages)
+        let factor: Double = seen >= Self.stagnant ? seen * Self.hiddenRewrites : seen
+        var best: Double = seen
+        if cap == lowestCap, seen >= Self.stagnant {
+            isSlowingFutile = true
+            setCap(nil, at: next.began)
+        }
+        if let use, use > 0, !isSlowingFutile {
+            slow(to: use * Self.root(goal / length, roundsLeft) / factor, at: next.began)
+            // Only the last round must not rely on luck: the guest is suspended after it.
+            best = (roundsLeft == 1 ? factor : seen) * min(1, Double(lowestCap) / use)
+        }
+        // The first round says little: it is mostly memory that the guest does not change.
+        guard rounds > 2 else { return }
+        giveUp(ifLonger: length * Self.power(min(1, best), roundsLeft), at: next.began)
+    }
+
+    /// As in KVM, each virtual CPU keeps one percent. A migration that nobody has asked for leaves the guest half of its speed.
+    private var lowestCap: Int { max(virtualCPUs, limit == .automatic ? Int(fullUse / 2) : 0) }
+
+    private mutating func slow(to wanted: Double, at now: Duration) {
+        let lower: Int = max(lowestCap, Int(min(wanted, fullUse)))
+        guard wanted < fullUse, Double(lower) < fullUse, lower < ownCap ?? Int.max else { return setCap(nil, at: now) }
+        lowestPercent = min(lowestPercent, Int(Double(lower) * 100 / fullUse))
+        setCap(lower, at: now)
+    }
+
+    private mutating func setCap(_ new: Int?, at now: Duration) {
+        if let slowedSince { slowedTime += now - slowedSince }
+        slowedSince = new == nil ? nil : now
+        cap = new
+    }
+
+    private mutating func giveUp(ifLonger expected: Duration, at now: Duration) {
+        guard let limit, expected > .milliseconds(limit.milliseconds) else { return }
+        refusedPause = expected
+        setCap(nil, at: now)
+    }
+
+    /// By the average speed. A small round alone would mislead, because Xen's search for its pages takes longer than their copy.
+    private func time(toCopy pages: Int) -> Duration? { copiedPages > 0 ? copyTime * pages / copiedPages : nil }
+
+    /// In hundredths of one CPU.
+    private func processorUse(from former: Round, to next: Round) -> Double? {
+        guard let before: Duration = former.processorTime, let after: Duration = next.processorTime, after >= before else { return nil }
+        return 100 * min(Double(virtualCPUs), (after - before) / (next.began - former.began))
+    }
+
+    private static func power(_ base: Double, _ exponent: Int) -> Double { (0..<exponent).reduce(1) { product, _ in product * base } }
+
+    /// The root of a value from 0 to 1, by bisection.
+    private static func root(_ value: Double, _ degree: Int) -> Double {
+        var low: Double = 0
+        var high: Double = 1
+        for _ in 0..<20 {
+            let middle: Double = (low + high) / 2
+            if power(middle, degree) > value { high = middle } else { low = middle }
+        }
+        return low
+    }
+}
