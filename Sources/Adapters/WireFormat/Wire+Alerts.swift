@@ -11,6 +11,9 @@ extension WireAlertCommand {
         case .delivered(let channel, let through, let failure): delivered = WireAlertDelivery(channel, through: through, failure: failure)
         case .dismissSecrets: dismissSecrets = true
         case .handle(let id, let handling): handle = WireAlertHandling(id, handling)
+        case .putThreshold(let threshold): putThreshold = WireAlertThreshold(threshold)
+        case .deleteThreshold(let name): deleteThreshold = name.text
+        case .noteSpace: noteSpace = true
         }
     }
 
@@ -25,8 +28,37 @@ extension WireAlertCommand {
                 try WireField.alertChannel(wire.channel), through: wire.through, failure: wire.hasFailure ? try wire.failure.model() : nil)
         case .dismissSecrets: return .dismissSecrets
         case .handle(let wire): return .handle(wire.alert, try wire.model())
+        case .putThreshold(let wire): return .putThreshold(try wire.model())
+        case .deleteThreshold(let text): return .deleteThreshold(try WireField.thresholdName(text))
+        case .noteSpace: return .noteSpace
         case nil: throw .unknown("alerts.kind")
         }
+    }
+}
+
+extension WireAlertThreshold {
+    fileprivate init(_ threshold: AlertThreshold) {
+        self.init()
+        name = threshold.name.text
+        figure = threshold.figure.rawValue
+        limit = Int64(threshold.limit)
+        if let count: Int = threshold.minutes { minutes = Int64(count) }
+        isForAll = threshold.isForAll
+        tags = threshold.tags.map { WireTagSelector($0) }
+        machines = threshold.machines.sorted { ($0.high, $0.low) < ($1.high, $1.low) }.map { WireUuid($0) }
+        groups = threshold.groups.map(\.number).sorted()
+    }
+
+    fileprivate func model() throws(WireError) -> AlertThreshold {
+        guard let known: ThresholdFigure = ThresholdFigure(rawValue: figure) else { throw .unknown("threshold.figure") }
+        var threshold: AlertThreshold = AlertThreshold(
+            name: try WireField.thresholdName(name), figure: known, limit: Int(clamping: limit),
+            minutes: hasMinutes ? Int(clamping: minutes) : nil)
+        threshold.isForAll = isForAll
+        threshold.tags = try WireField.tags(tags)
+        threshold.machines = Set(machines.map(\.model))
+        threshold.groups = Set(groups.map { GroupID($0) })
+        return threshold
     }
 }
 
@@ -72,6 +104,11 @@ extension WireAlertMark {
 }
 
 extension WireField {
+    fileprivate static func thresholdName(_ text: String) throws(WireError) -> ThresholdName {
+        guard let name: ThresholdName = ThresholdName(text) else { throw .outOfRange("threshold.name") }
+        return name
+    }
+
     fileprivate static func alertChannel(_ word: String) throws(WireError) -> AlertChannel {
         guard let channel = AlertChannel(rawValue: word) else { throw .unknown("alerts.channel") }
         return channel
@@ -145,6 +182,21 @@ extension WireAlertState {
         exposedSecrets = table.exposedSecrets
         doubtsBrowsers = table.doubtsBrowsers
         changedAt = table.changedAt.number
+        for entry in table.thresholds.entries {
+            var wire: WireThresholdEntry = WireThresholdEntry()
+            wire.threshold = WireAlertThreshold(entry.threshold)
+            wire.number = entry.number.number
+            thresholds.append(wire)
+        }
+        for (repository, notes) in table.space.notes.sorted(by: { $0.key < $1.key }) {
+            for note in notes {
+                var wire: WireSpaceNote = WireSpaceNote()
+                wire.repository = repository.number
+                wire.minute = note.minute
+                wire.mebibytes = note.mebibytes
+                spaceNotes.append(wire)
+            }
+        }
         alerts = table.all.map { alert in
             var wire = WireAlert()
             (wire.id, wire.revision) = (alert.id, alert.revision)
@@ -177,6 +229,25 @@ extension WireAlertState {
             settings: checked, all: all, revision: revision, failures: causes, exposedSecrets: exposedSecrets,
             changedAt: LogIndex(changedAt))
         table.doubtsBrowsers = doubtsBrowsers
+        table.thresholds = try thresholdTable()
+        table.space = try spaceHistory()
         return table
+    }
+
+    private func thresholdTable() throws(WireError) -> ThresholdTable {
+        let entries: [ThresholdTable.Entry] = try thresholds.converted { (wire) throws(WireError) in
+            ThresholdTable.Entry(try wire.threshold.model(), number: LogIndex(wire.number))
+        }
+        guard let table: ThresholdTable = ThresholdTable(entries) else { throw .outOfRange("alerts.thresholds") }
+        return table
+    }
+
+    private func spaceHistory() throws(WireError) -> SpaceHistory {
+        var notes: [RepositoryID: [SpaceHistory.Note]] = [:]
+        for wire in spaceNotes {
+            notes[RepositoryID(wire.repository), default: []].append(SpaceHistory.Note(minute: wire.minute, mebibytes: wire.mebibytes))
+        }
+        guard let history: SpaceHistory = SpaceHistory(notes) else { throw .outOfRange("alerts.space") }
+        return history
     }
 }

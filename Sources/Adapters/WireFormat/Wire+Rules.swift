@@ -71,7 +71,7 @@ extension WireRuleState {
 }
 
 extension WireTagSelector {
-    fileprivate init(_ tag: TagSelector) {
+    init(_ tag: TagSelector) {
         self.init()
         key = tag.key.text
         if let value = tag.value { self.value = value }
@@ -88,7 +88,7 @@ extension WireField {
         try texts.converted { (text) throws(WireError) in try machineName(text, "rule.machine") }
     }
 
-    fileprivate static func tags(_ wires: [WireTagSelector]) throws(WireError) -> [TagSelector] {
+    static func tags(_ wires: [WireTagSelector]) throws(WireError) -> [TagSelector] {
         try wires.converted { (wire) throws(WireError) in
             TagSelector(key: try tagKey(wire.key, "rule.tag"), value: wire.hasValue ? wire.value : nil)
         }

@@ -195,4 +195,9 @@ package enum AlertCommand: Hashable, Sendable {
     case dismissSecrets
     /// A manager answers the open alert with this number, for everybody.
     case handle(UInt64, AlertHandling)
+    /// A manager adds a threshold, or replaces the one with its name.
+    case putThreshold(AlertThreshold)
+    case deleteThreshold(ThresholdName)
+    /// A server has the pool note the used space of each repository that lacks today's note.
+    case noteSpace
 }

@@ -118,6 +118,7 @@ extension PoolCommand {
     package var minimumFormat: Int {
         switch self {
         case .secrets: 2
+        case .alerts(.putThreshold), .alerts(.deleteThreshold), .alerts(.noteSpace): 2
         case .alerts(.configure(let change)) where change.mailClient != nil: 2
         case .backup(.backUp(_, _, _, readsAll: true)), .backup(.begin(.verify, _)): 2
         case .backup(.begin(.backUp(_, _, _, readsAll: true), _)): 2

@@ -128,6 +128,9 @@ struct ChangedDecision: Sendable {
     /// A migration reports its guest's pause, and one of the balance gives up before a long one.
     static let migrationsWatchPause: ChangedDecision = ChangedDecision(format: 2)
 
+    /// The master opens alerts about load and growth. A master of format 1 would end them, because it measures nothing.
+    static let poolWatchesLoad: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
@@ -137,7 +140,7 @@ struct ChangedDecision: Sendable {
         .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors, .backupNamesMedia,
         .restartEjectsLostMedium, .shutdownEndsGuests, .preferredServersAreFollowed, .votesHaveEvents, .rebootEndsIdleGuests,
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,
-        .userPathsAvoidStorage, .fileOfGroupIsPrivate, .connectionsReportEncryption,
+        .userPathsAvoidStorage, .fileOfGroupIsPrivate, .connectionsReportEncryption, .poolWatchesLoad,
         .browsersGetLimitedAuthority, .singleSignOnLimitsTokens, .secondFactorEndsTokens, .alertNeedsRoleOfRemedy,
         .secretsAreSealed, .tunnelsAreEncrypted,
     ]

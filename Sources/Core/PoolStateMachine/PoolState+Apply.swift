@@ -123,6 +123,7 @@ extension PoolState {
         case .changeSettings(let change): try changeSettings(change)
         case .rotateAuthority: rotateAuthority()
         case .secrets(let command): SecretCommands.carryOut(command, &self)
+        case .alerts(.noteSpace): noteSpace()
         case .alerts(let command): try alerts.carryOut(command, pool: pool?.name ?? "", &context)
         case .backup(let command): try BackupCommands.carryOut(command, &self)
         case .network(let command): try NetworkCommands.carryOut(command, &self)

@@ -63,8 +63,14 @@ enum ArgumentFormat: Sendable {
             "protection": "The protection against the failure of a server has ended", "lease/frozen": "A server has frozen its machines",
             "rules/hard": "A hard rule is broken", "rules/soft": "A soft rule is broken", "backups": "The last good backup is too old",
             "backups/unplanned": "A backup plan is missing", "backup-tracking": "Earlier backups may lack changes",
-            "restore-tests": "A restore test has failed",
+            "restore-tests": "A restore test has failed", "load/cpu": "Machines wait for CPUs", "load/storage": "The storage is slow",
+            "threshold": "A threshold that a manager has set is exceeded",
         ]),
+        "figure": .vocabulary([
+            "cpu-percent": "the use of CPUs", "cpu-wait-percent": "the wait for CPUs", "memory-percent": "the use of memory",
+            "disk-latency-ms": "the latency of a disk", "snapshot-days": "the age of a snapshot in days",
+        ]),
+        "unit": .function { $0.hasSuffix("-percent") ? " %" : $0.hasSuffix("-ms") ? " ms" : "" },
         "console": .vocabulary(["text": "text console", "log": "console log"]),
         "noun": .vocabulary([
             "change-device": "device change", "change-devices": "device change", "migrate": "migration", "vm": "virtual machine",

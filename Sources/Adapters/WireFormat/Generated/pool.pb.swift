@@ -8315,6 +8315,30 @@ nonisolated struct WireAlertCommand: Sendable {
     set {kind = .handle(newValue)}
   }
 
+  var putThreshold: WireAlertThreshold {
+    get {
+      if case .putThreshold(let v)? = kind {return v}
+      return WireAlertThreshold()
+    }
+    set {kind = .putThreshold(newValue)}
+  }
+
+  var deleteThreshold: String {
+    get {
+      if case .deleteThreshold(let v)? = kind {return v}
+      return String()
+    }
+    set {kind = .deleteThreshold(newValue)}
+  }
+
+  var noteSpace: Bool {
+    get {
+      if case .noteSpace(let v)? = kind {return v}
+      return false
+    }
+    set {kind = .noteSpace(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -8323,8 +8347,85 @@ nonisolated struct WireAlertCommand: Sendable {
     case delivered(WireAlertDelivery)
     case dismissSecrets(Bool)
     case handle(WireAlertHandling)
+    case putThreshold(WireAlertThreshold)
+    case deleteThreshold(String)
+    case noteSpace(Bool)
 
   }
+
+  init() {}
+}
+
+nonisolated struct WireAlertThreshold: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var name: String = String()
+
+  var figure: String = String()
+
+  var limit: Int64 = 0
+
+  var minutes: Int64 {
+    get {_minutes ?? 0}
+    set {_minutes = newValue}
+  }
+  /// Returns true if `minutes` has been explicitly set.
+  var hasMinutes: Bool {self._minutes != nil}
+  /// Clears the value of `minutes`. Subsequent reads from it will return its default value.
+  mutating func clearMinutes() {self._minutes = nil}
+
+  var isForAll: Bool = false
+
+  var tags: [WireTagSelector] = []
+
+  var machines: [WireUuid] = []
+
+  var groups: [UInt64] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _minutes: Int64? = nil
+}
+
+nonisolated struct WireThresholdEntry: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var threshold: WireAlertThreshold {
+    get {_threshold ?? WireAlertThreshold()}
+    set {_threshold = newValue}
+  }
+  /// Returns true if `threshold` has been explicitly set.
+  var hasThreshold: Bool {self._threshold != nil}
+  /// Clears the value of `threshold`. Subsequent reads from it will return its default value.
+  mutating func clearThreshold() {self._threshold = nil}
+
+  var number: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _threshold: WireAlertThreshold? = nil
+}
+
+nonisolated struct WireSpaceNote: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var repository: UInt64 = 0
+
+  var minute: Int64 = 0
+
+  var mebibytes: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 }
@@ -8438,6 +8539,16 @@ nonisolated struct WireAlertState: @unchecked Sendable {
   var changedAt: UInt64 {
     get {_storage._changedAt}
     set {_uniqueStorage()._changedAt = newValue}
+  }
+
+  var thresholds: [WireThresholdEntry] {
+    get {_storage._thresholds}
+    set {_uniqueStorage()._thresholds = newValue}
+  }
+
+  var spaceNotes: [WireSpaceNote] {
+    get {_storage._spaceNotes}
+    set {_uniqueStorage()._spaceNotes = newValue}
   }
 
   var doubtsBrowsers: Bool {
@@ -28030,7 +28141,7 @@ nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertCommand"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0\u{3}dismiss_secrets\0\u{1}handle\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0\u{3}dismiss_secrets\0\u{1}handle\0\u{3}put_threshold\0\u{3}delete_threshold\0\u{3}note_space\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -28098,6 +28209,35 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.kind = .handle(v)
         }
       }()
+      case 6: try {
+        var v: WireAlertThreshold?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .putThreshold(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .putThreshold(v)
+        }
+      }()
+      case 7: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .deleteThreshold(v)
+        }
+      }()
+      case 8: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .noteSpace(v)
+        }
+      }()
       default: break
       }
     }
@@ -28129,6 +28269,18 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .handle(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     }()
+    case .putThreshold?: try {
+      guard case .putThreshold(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case .deleteThreshold?: try {
+      guard case .deleteThreshold(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+    }()
+    case .noteSpace?: try {
+      guard case .noteSpace(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -28136,6 +28288,154 @@ nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._Me
 
   static func ==(lhs: WireAlertCommand, rhs: WireAlertCommand) -> Bool {
     if lhs.kind != rhs.kind {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertThreshold: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertThreshold"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}figure\0\u{1}limit\0\u{1}minutes\0\u{3}is_for_all\0\u{1}tags\0\u{1}machines\0\u{1}groups\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.figure) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.limit) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self._minutes) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isForAll) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.machines) }()
+      case 8: try { try decoder.decodeRepeatedUInt64Field(value: &self.groups) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.figure.isEmpty {
+      try visitor.visitSingularStringField(value: self.figure, fieldNumber: 2)
+    }
+    if self.limit != 0 {
+      try visitor.visitSingularInt64Field(value: self.limit, fieldNumber: 3)
+    }
+    try { if let v = self._minutes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
+    } }()
+    if self.isForAll != false {
+      try visitor.visitSingularBoolField(value: self.isForAll, fieldNumber: 5)
+    }
+    if !self.tags.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.tags, fieldNumber: 6)
+    }
+    if !self.machines.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.machines, fieldNumber: 7)
+    }
+    if !self.groups.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.groups, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertThreshold, rhs: WireAlertThreshold) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.figure != rhs.figure {return false}
+    if lhs.limit != rhs.limit {return false}
+    if lhs._minutes != rhs._minutes {return false}
+    if lhs.isForAll != rhs.isForAll {return false}
+    if lhs.tags != rhs.tags {return false}
+    if lhs.machines != rhs.machines {return false}
+    if lhs.groups != rhs.groups {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireThresholdEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ThresholdEntry"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}threshold\0\u{1}number\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._threshold) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.number) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._threshold {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.number != 0 {
+      try visitor.visitSingularUInt64Field(value: self.number, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireThresholdEntry, rhs: WireThresholdEntry) -> Bool {
+    if lhs._threshold != rhs._threshold {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSpaceNote: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SpaceNote"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}minute\0\u{1}mebibytes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.repository) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.minute) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.repository != 0 {
+      try visitor.visitSingularUInt64Field(value: self.repository, fieldNumber: 1)
+    }
+    if self.minute != 0 {
+      try visitor.visitSingularInt64Field(value: self.minute, fieldNumber: 2)
+    }
+    if self.mebibytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.mebibytes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSpaceNote, rhs: WireSpaceNote) -> Bool {
+    if lhs.repository != rhs.repository {return false}
+    if lhs.minute != rhs.minute {return false}
+    if lhs.mebibytes != rhs.mebibytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -28262,7 +28562,7 @@ nonisolated extension WireAlert: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AlertState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0\u{3}exposed_secrets\0\u{3}changed_at\0\u{4}v\u{8}doubts_browsers\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0\u{3}exposed_secrets\0\u{3}changed_at\0\u{1}thresholds\0\u{3}space_notes\0\u{4}t\u{8}doubts_browsers\0")
 
   fileprivate class _StorageClass {
     var _settings: WireAlertSettings? = nil
@@ -28271,6 +28571,8 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _failures: [WireAlertDelivery] = []
     var _exposedSecrets: [UInt64] = []
     var _changedAt: UInt64 = 0
+    var _thresholds: [WireThresholdEntry] = []
+    var _spaceNotes: [WireSpaceNote] = []
     var _doubtsBrowsers: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
@@ -28288,6 +28590,8 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _failures = source._failures
       _exposedSecrets = source._exposedSecrets
       _changedAt = source._changedAt
+      _thresholds = source._thresholds
+      _spaceNotes = source._spaceNotes
       _doubtsBrowsers = source._doubtsBrowsers
     }
   }
@@ -28313,6 +28617,8 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._failures) }()
         case 5: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._exposedSecrets) }()
         case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._thresholds) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._spaceNotes) }()
         case 572: try { try decoder.decodeSingularBoolField(value: &_storage._doubtsBrowsers) }()
         default: break
         }
@@ -28344,6 +28650,12 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._changedAt != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 6)
       }
+      if !_storage._thresholds.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._thresholds, fieldNumber: 7)
+      }
+      if !_storage._spaceNotes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._spaceNotes, fieldNumber: 8)
+      }
       if _storage._doubtsBrowsers != false {
         try visitor.visitSingularBoolField(value: _storage._doubtsBrowsers, fieldNumber: 572)
       }
@@ -28362,6 +28674,8 @@ nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._failures != rhs_storage._failures {return false}
         if _storage._exposedSecrets != rhs_storage._exposedSecrets {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._thresholds != rhs_storage._thresholds {return false}
+        if _storage._spaceNotes != rhs_storage._spaceNotes {return false}
         if _storage._doubtsBrowsers != rhs_storage._doubtsBrowsers {return false}
         return true
       }

@@ -35,7 +35,7 @@ package struct AlertCauses {
             MachineTroubles(roots: roots, time: time).findings, ServerTroubles(state).findings, repositories(roots), deliveries,
             state.backupFindings(roots, at: time), others.compactMap(\.self), PoolAdvice(state: state).findings,
             ConnectionTroubles(roots).findings, MisplacedMachines(roots: roots).findings, state.oldCopyFindings,
-            CredentialTroubles(state: state, time: time).findings,
+            CredentialTroubles(state: state, time: time).findings, SpaceForecast(state: state).findings,
         ]
         return Array(parts.joined())
     }

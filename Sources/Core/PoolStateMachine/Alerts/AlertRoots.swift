@@ -28,9 +28,12 @@ struct AlertRoots {
             machines.filter { stored in
                 let id = stored.machine.id
                 guard !state.restores.isTemporary(id) else { return false }
-                return listed.contains(id) || !servers.machines.contains(id) && !storage.explains(stored.machine)
+                return listed.contains(id) || !explains(stored)
             })
     }
+
+    /// Whether the machine is on a lost server, or needs a lost repository.
+    func explains(_ stored: StoredMachine) -> Bool { servers.machines.contains(stored.machine.id) || storage.explains(stored.machine) }
 }
 
 extension AlertCause {

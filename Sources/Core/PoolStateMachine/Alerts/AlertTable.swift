@@ -15,6 +15,8 @@ package struct AlertTable: Hashable, Sendable {
     package internal(set) var exposedSecrets: [UInt64] = []
     /// Whether browsers may have the authority that release 0.1.0 offered. The pool cannot see that, so an acknowledgement ends it.
     package var doubtsBrowsers: Bool = false
+    package var thresholds: ThresholdTable = ThresholdTable()
+    package var space: SpaceHistory = SpaceHistory()
     /// The index of the last command that has changed the list or its delivery.
     package private(set) var changedAt = LogIndex.zero
 
@@ -67,6 +69,10 @@ package struct AlertTable: Hashable, Sendable {
             guard settings.channels.contains(channel) else { break }
             for position in all.indices where all[position].revision <= through { all[position].unsent.removeAll { $0 == channel } }
             failures[channel] = failure?.bounded
+        case .putThreshold(let threshold): try thresholds.put(threshold, pool: pool, &context)
+        case .deleteThreshold(let name): try thresholds.delete(name, pool: pool, &context)
+        // It needs the repositories, so the state carries it out.
+        case .noteSpace: break
         case .dismissSecrets:
             exposedSecrets = []
             context.note(.pool, pool, .settingChanged, .exposedSecretsDismissed)
@@ -240,9 +246,11 @@ extension PoolView {
         let cause = alert.cause
         let own = MachineGroup(cause.machines.compactMap(storedMachine))
         guard !own.isEmpty else { return nil }
-        let root = cause.object.flatMap { $0.kind == .server || $0.kind == .repository ? $0 : nil }
+        // A slow repository is not lost.
+        let load: String? = LoadCondition.trouble(of: cause.subject)
+        let root = cause.object.flatMap { load == nil && ($0.kind == .server || $0.kind == .repository) ? $0 : nil }
         let message = Message.alertOfOwnMachines(
-            kind: root?.kind.rawValue ?? cause.subject, name: root?.name, vms: own.names, vm: own.first?.name)
+            kind: root?.kind.rawValue ?? load ?? cause.subject, name: root?.name, vms: own.names, vm: own.first?.name)
         let shown = AlertCause(
             cause.subject, cause.severity, message, since: cause.since, object: root ?? own.soleObject, machines: own.numbers)
         return Alert(id: alert.id, cause: shown, endedAt: alert.endedAt, revision: alert.revision)

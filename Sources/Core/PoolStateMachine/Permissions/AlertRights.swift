@@ -7,8 +7,9 @@ package import PoolModel
 package enum AlertRights {
     /// The first parts of the subjects about servers, storage and machines.
     private static let managed: Set<Substring> = [
-        "agent-crash", "check", "connection", "crashes", "failover-capacity", "lease", "machines", "maintenance", "newer-descriptions",
-        "old-copy", "protection", "reboot", "repository", "rules", "server", "server-certificate", "slow-disks", "upgrade",
+        "agent-crash", "check", "connection", "crashes", "failover-capacity", "lease", "load", "machines", "maintenance",
+        "newer-descriptions", "old-copy", "protection", "reboot", "repository", "rules", "server", "server-certificate", "slow-disks",
+        "threshold", "upgrade",
     ]
     /// A backup or a restore test of the machine ends these. Plans and targets belong to administrators.
     private static let managedBackups: Set<String> = ["backups", "backup-boot-files", "backup-freeze", "backup-tracking", "restore-tests"]

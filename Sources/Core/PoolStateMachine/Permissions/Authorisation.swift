@@ -110,8 +110,8 @@ enum Authorisation {
         case .restore(.reportTest), .restore(.failTest): nil
         case .restore: .own
         case .alerts(.configure), .alerts(.dismissSecrets): .administer
-        case .alerts(.handle): .manage
-        case .alerts(.report), .alerts(.delivered): nil
+        case .alerts(.handle), .alerts(.putThreshold), .alerts(.deleteThreshold): .manage
+        case .alerts(.report), .alerts(.delivered), .alerts(.noteSpace): nil
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own
@@ -135,7 +135,7 @@ enum Authorisation {
     private static func isWord(of server: ServerID, _ command: PoolCommand, _ state: PoolState) -> Bool {
         guard let known = state.servers[server], !known.isRemoved else { return false }
         switch command {
-        case .alerts(.report), .alerts(.delivered): return true
+        case .alerts(.report), .alerts(.delivered), .alerts(.noteSpace): return true
         case .hello(let hello): return hello.server == server
         case .restore(.test), .restore(.failTest): return true
         case .backup(.report), .repository(_, .compared): return true

@@ -53,8 +53,10 @@ enum AlertTitles {
         .alertOutsidePreferredServers: "{vms} {count>1?run outside their|runs outside its} preferred servers",
         .alertPoolAddress: "People may not reach the pool at {address}",
         .alertPoolTimeAhead: "The pool's time is ahead of the master's clock",
+        .alertProcessorsWait: "CPUs are short for {vms}",
         .alertProtectionEnded: "The protection of {vms} has ended",
         .alertRebootFailed: "The rolling restart has failed",
+        .alertRepositoryFillsUp: "Repository {repository} will be full in about {days} {days>1?days|day}",
         .alertRepositoryFull: "Repository {repository} is full",
         .alertRepositoryLost: """
         {count?{vms} {count>1?wait for their|waits for its} disks. }Repository {repository} is lost on {everywhere?all servers|{servers}}
@@ -78,8 +80,10 @@ enum AlertTitles {
         .alertStorageLockStuck: "The silent server {server} has the lock of repository {repository}",
         .alertStorageNotConnected: "{backups?Backup target|Repository} {name} is not connected on {servers}",
         .alertStoragePathsLost: "Repository {repository} has lost a path on {servers}",
+        .alertStorageSlow: "{repository?Repository {repository}|The storage} is slow for {vms}",
         .alertSystemDiskNearlyFull: "The system disk of server {server} is nearly full",
         .alertSystemDiskSlow: "The system disk is slow on {servers}",
+        .alertThresholdExceeded: "Threshold {threshold} is exceeded by {vms}",
         .alertTokensLackSecondFactor: "Tokens of {accounts} may have been made without a second factor",
         .alertTokensNeedLogin: "The tokens of {accounts} need a login",
         .alertUnmanagedDomains: "The pool has no control over a running copy of {vms}",
