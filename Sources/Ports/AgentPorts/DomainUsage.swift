@@ -16,6 +16,8 @@ package struct DomainUsage: Hashable, Sendable {
     package let interfaces: [InterfaceUsage]
     /// The time in which its virtual CPUs had work and did not run, together. It is an estimate, and only grows. Nil if it is unknown.
     package var waitTime: Duration?
+    /// The run time of each virtual CPU, by its number. Each only grows. Empty if they are unknown, or if only one is online.
+    package var timesOfProcessors: [Duration] = []
     /// The limit of its CPU time, in hundredths of one CPU. Nil without a limit.
     package var cap: Int?
     /// The guest's own report, which may be false or old. Nil if the guest makes none.

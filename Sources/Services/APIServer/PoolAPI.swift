@@ -68,6 +68,7 @@ package final class PoolAPI: Sendable {
         AccountHandlers.routes,
         AdoptionHandlers.routes,
         AlertHandlers.routes,
+        ThresholdHandlers.routes,
         AuthorityHandlers.routes,
         BrowserAuthorityHandlers.routes,
         BackupFileHandlers.routes,

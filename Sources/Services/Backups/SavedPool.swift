@@ -154,6 +154,18 @@ package struct SavedPool: Codable, Hashable, Sendable {
         package var notifies: Bool?
     }
 
+    package struct Threshold: Codable, Hashable, Sendable {
+        package var name: String
+        package var figure: String
+        package var limit: Int
+        package var minutes: Int?
+        package var isForAll: Bool
+        package var tags: [String]
+        /// The UUIDs.
+        package var machines: [String]
+        package var groups: [String]
+    }
+
     package var groups: [Group]
     /// As the requests that create them again.
     package var networks: [CreateNetworkRequest]?
@@ -165,6 +177,7 @@ package struct SavedPool: Codable, Hashable, Sendable {
     package var machines: [Machine]
     package var rules: [Rule]
     package var plans: [Plan]
+    package var thresholds: [Threshold]?
     package var targets: [Target]?
     /// The addresses of the repositories that the pool has connected, without their secrets.
     package var sources: [Source]?
@@ -252,6 +265,13 @@ package struct SavedPool: Codable, Hashable, Sendable {
                 testText: plan.restoreTest?.consoleText, testSeconds: plan.restoreTest?.timeoutSeconds,
                 alertAfterHours: plan.alertAfterHours, notifies: plan.notifies)
         }
+        let limits: [Threshold] = state.alertThresholds.map { threshold in
+            Threshold(
+                name: threshold.name.text, figure: threshold.figure.rawValue, limit: threshold.limit, minutes: threshold.minutes,
+                isForAll: threshold.isForAll, tags: threshold.tags.map(\.description),
+                machines: threshold.machines.map(\.description).sorted(), groups: threshold.groups.compactMap(name).sorted())
+        }
+        thresholds = limits.isEmpty ? nil : limits
     }
 
     /// The ISO files and the disks of templates, by number.

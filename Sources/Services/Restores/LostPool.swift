@@ -24,6 +24,7 @@ package enum LostObject: Sendable {
     case rule(SavedPool.Rule, [SavedPool.Machine])
     case target(SavedPool.Target)
     case plan(SavedPool.Plan)
+    case threshold(SavedPool.Threshold)
     case settings(LostSettings)
 
     /// Lists the objects. The same backups always give the same order.
@@ -85,6 +86,7 @@ package enum LostObject: Sendable {
         let named = Dictionary(saved.machines.map { ($0.name, $0) }) { first, _ in first }
         objects += saved.rules.map { .rule($0, $0.machines.compactMap { named[$0] }) }
         objects += (saved.targets ?? []).map(LostObject.target) + saved.plans.map(LostObject.plan)
+        objects += (saved.thresholds ?? []).map(LostObject.threshold)
         return objects + LostSettings.all(of: saved.settings ?? SavedSettings()).map(LostObject.settings)
     }
 
@@ -107,7 +109,7 @@ package enum LostObject: Sendable {
     package var source: RestoreSource? {
         switch self {
         case .iso(_, let source), .template(_, let source), .machine(let source): source
-        case .group, .account, .network, .device, .absent, .unsaved, .rule, .target, .plan, .settings: nil
+        case .group, .account, .network, .device, .absent, .unsaved, .rule, .target, .plan, .threshold, .settings: nil
         }
     }
 
@@ -125,6 +127,7 @@ package enum LostObject: Sendable {
             case .absent(let kind, let name, _): (kind, name)
             case .rule(let rule, _): ("rule", rule.name)
             case .plan(let plan): ("plan", plan.name)
+            case .threshold(let threshold): ("threshold", threshold.name)
             case .unsaved(let machine): ("vm", machine.name)
             case .target(let target): ("target", target.name)
             case .settings(let settings): ("settings", settings.part.rawValue)
@@ -180,6 +183,7 @@ package enum LostObject: Sendable {
         case .network(let network): return state.network(network.name).map { _ in Present() }
         case .rule(let rule, _): return RuleName(rule.name).flatMap(state.rule(named:)).map { _ in Present() }
         case .plan(let plan): return state.backupPlans.contains { $0.name.text == plan.name } ? Present() : nil
+        case .threshold(let threshold): return state.alertThresholds.contains { $0.name.text == threshold.name } ? Present() : nil
         case .unsaved(let machine): return state.names(of: [machine]).isEmpty ? nil : Present()
         case .target(let target): return state.backupTargets.contains { $0.definition.identity == target.identity } ? Present() : nil
         case .settings(let settings): return settings.command(in: state) == nil ? Present() : nil
@@ -237,7 +241,7 @@ package enum LostObject: Sendable {
             guard let group = GroupName(saved.name).flatMap(state.group(named:)), group.quota == GroupQuota(), saved.quota != group.quota
             else { return nil }
             return (.group(.numbered(group.id), .setQuota(saved.quota)), "The group gets its former quota.")
-        case .account, .network, .device, .iso, .template, .absent, .target, .plan, .settings: return nil
+        case .account, .network, .device, .iso, .template, .absent, .target, .plan, .threshold, .settings: return nil
         }
     }
 }
@@ -417,16 +421,31 @@ package struct LostObjectReading {
         definition.isOn = false
         definition.isForAll = plan.isForAll ?? plan.tags.isEmpty
         for text in plan.machines ?? [] { definition.machines.insert(try valid(UniqueIdentifier(text), "machine")) }
-        let groups = Set(plan.groups ?? [])
-        definition.groups = Set(state.groups.values.filter { groups.contains($0.name.text) }.map(\.id))
-        let missing = groups.count - definition.groups.count
-        if missing > 0, !isTrial { notes.append("The pool lacks \(missing) of its groups.") }
+        definition.groups = presentGroups(among: Set(plan.groups ?? []))
         definition.freezes = plan.freezes
         definition.notifies = plan.notifies ?? false
         definition.alertAfterHours = plan.alertAfterHours
         definition.restoreTest = plan.testSeconds.map { BackupTestSettings(consoleText: plan.testText ?? "", timeoutSeconds: $0) }
         if let fault = definition.fault { throw APIRefusal(.conflict, fault) }
         return .backup(.putPlan(definition, isNew: true))
+    }
+
+    package mutating func command(_ saved: SavedPool.Threshold) throws(APIRefusal) -> PoolCommand {
+        var threshold: AlertThreshold = AlertThreshold(
+            name: try valid(ThresholdName(saved.name), "name"), figure: try valid(ThresholdFigure(rawValue: saved.figure), "figure"),
+            limit: saved.limit, minutes: saved.minutes)
+        threshold.isForAll = saved.isForAll
+        threshold.tags = try selectors(saved.tags)
+        for text in saved.machines { threshold.machines.insert(try valid(UniqueIdentifier(text), "machine")) }
+        threshold.groups = presentGroups(among: Set(saved.groups))
+        if let fault: Message = threshold.fault { throw APIRefusal(.conflict, fault) }
+        return .alerts(.putThreshold(threshold))
+    }
+
+    private mutating func presentGroups(among names: Set<String>) -> Set<GroupID> {
+        let found: Set<GroupID> = Set(state.groups.values.filter { names.contains($0.name.text) }.map(\.id))
+        if found.count < names.count, !isTrial { notes.append("The pool lacks \(names.count - found.count) of its groups.") }
+        return found
     }
 }
 

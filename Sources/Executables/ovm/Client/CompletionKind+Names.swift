@@ -21,6 +21,7 @@ extension CompletionKind {
     static let backupIDs = names(of: .backup)
     static let targetNames = names(of: .backupTarget)
     static let planNames = names(of: .backupPlan)
+    static let thresholdNames = names(of: .threshold)
     static let snapshotNames = names(of: .snapshot)
     static let accessTokenNumbers = names(of: .accessToken)
     static let keyNumbers = names(of: .sshKey)

@@ -58,4 +58,26 @@ package enum AlertAPI {
             """,
             kind: .other, problems: [.forbidden, .conflict])
     }
+
+    package static var listThresholds: Endpoint<NoBody, Page<ThresholdDocument>> {
+        Endpoint(
+            .get, "/v1/alert-thresholds", for: .viewer, "The thresholds that open alerts.",
+            "The list is empty for an account that sees a part of the pool.", kind: .list(by: .ruleName))
+    }
+
+    package static var setThreshold: Endpoint<SetThresholdRequest, ThresholdDocument> {
+        Endpoint(
+            .put, "/v1/alert-thresholds/{name}", for: .manager, "Adds a threshold, or replaces the one with this name.",
+            """
+            For managers. One alert has all selected machines that are above the limit. A change ends the alert of the former values, \
+            and the time begins again.
+            """,
+            problems: [.notFound], hasDryRun: true)
+    }
+
+    package static var deleteThreshold: Endpoint<NoBody, DoneDocument> {
+        Endpoint(
+            .delete, "/v1/alert-thresholds/{name}", for: .manager, "Deletes a threshold.", "For managers. Its alert ends.",
+            problems: [.notFound])
+    }
 }

@@ -46,6 +46,7 @@ package struct BottleneckDocument: APIObject {
         case storageSlow = "storage-slow"
         case droppedPackets = "dropped-packets"
         case processorsBusy = "cpus-busy"
+        case oneProcessorBusy = "one-cpu-busy"
     }
 
     package var cause: String

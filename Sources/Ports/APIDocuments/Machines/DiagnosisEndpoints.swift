@@ -15,7 +15,8 @@ package enum DiagnosisAPI {
             .get, "/v1/vms/{name}/diagnosis", for: .viewer, "Names the bottleneck of a virtual machine.",
             """
             The diagnosis uses the measurements of the last minute. It names another virtual machine only if you see that machine. The \
-            verdict is `clear` only if the pool has measured the CPUs, the memory, each disk, the interfaces and Domain-0.
+            verdict is `clear` only if the pool has measured the CPUs, each disk, the interfaces and Domain-0. If the guest does not \
+            report its use of memory, `unmeasured` says so.
             """,
             kind: .other, problems: [.notFound])
     }

@@ -205,6 +205,7 @@ package struct RestoredObjectDocument: APIObject {
                 "kind",
                 .words([
                     "vm", "group", "account", "network", "device", "iso", "template", "rule", "plan", "disk", "target", "settings",
+                    "threshold",
                     "repository",
                 ]
                 ),

@@ -56,6 +56,7 @@ package struct RecentMachineDocument: APIObject {
     package var server: String
     package var virtualCPUs: Int
     package var runningProcessors: Double
+    package var busiestProcessor: Double?
     package var waitingProcessors: Double?
     package var cap: Int?
     package var guestMemory: Double?
@@ -71,6 +72,7 @@ package struct RecentMachineDocument: APIObject {
             Field("server", "The server that has measured it."),
             Field("virtualCPUs", "The number of its virtual CPUs."),
             Field("runningProcessors", "The average number of them that ran."),
+            Field("busiestProcessor", "The part of the time in which the busiest of them ran, from 0 to 1; absent if it has only one."),
             Field("waitingProcessors", "The average number of them that had work and did not run."),
             Field("cap", "The limit of its CPU time in Xen, in hundredths of one CPU; absent without a limit."),
             Field("guestMemory", "The used part of its memory by the guest's own report, from 0 to 1."),
@@ -151,6 +153,7 @@ package struct RepositoryUserDocument: APIObject {
     package var id: UInt64?
     package var name: String?
     package var traffic: Double
+    package var operations: Double?
 
     package static let schema: SchemaNotes = SchemaNotes(
         "RepositoryUser", "A virtual machine or a job that loads a repository.",
@@ -159,6 +162,7 @@ package struct RepositoryUserDocument: APIObject {
             Field("id", "The number of the virtual machine, or of the job's task; absent if you do not see it."),
             Field("name", "The name of the virtual machine, or of the job's object; absent if you do not see it."),
             Field("traffic", "The bytes per second that it read and wrote."),
+            Field("operations", "Its requests per second; absent for a job."),
         ])
 
     package init(kind: String, traffic: Double) {

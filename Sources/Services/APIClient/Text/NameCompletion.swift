@@ -27,6 +27,7 @@ package struct NameCompletion: Sendable {
         case backup
         case backupTarget
         case backupPlan
+        case threshold
         case snapshot
         case accessToken
         case sshKey
@@ -117,6 +118,7 @@ package struct NameCompletion: Sendable {
         case .backup: return try await client.readAll(BackupAPI.listBackups).backups.map { String($0.id.prefix(8)) }
         case .backupTarget: return try await client.readAll(BackupAPI.listBackupTargets).names
         case .backupPlan: return try await client.readAll(BackupAPI.listBackupPlans).names
+        case .threshold: return try await client.readAll(AlertAPI.listThresholds).names
         case .snapshot:
             guard let machine = words.operandBeforeCursor else { return [] }
             return try await client.readAll(SnapshotAPI.listSnapshots, query: ["vm": machine]).elements.map(\.name)

@@ -41,7 +41,7 @@ extension APIOperation {
             "servers": .serverName, "vms": .machineName, "rules": .ruleName, "accounts": .accountName, "groups": .groupName,
             "repositories": .repositoryName, "volumes": .volumeName, "templates": .templateName, "tags": .tagKey, "disks": .virtualDevice,
             "cds": .virtualDevice, "snapshots": .machineName, "interfaces": .interfaceName, "networks": .networkName,
-            "devices": .deviceName,
+            "devices": .deviceName, "alert-thresholds": .ruleName,
         ]
         if resource == "backups" { return .backupIdentifier }
         if ["backup-targets", "backup-plans"].contains(resource) { return .backupName }

@@ -34,7 +34,8 @@ enum OpenAPIExample {
         case .oneOf(let allowed): return JSONValue(numbers[property] ?? allowed.first ?? 1)
         case .boolean:
             return .boolean(
-                !["inMaintenance", "force", "isLocked"].contains(property) && !["BackupPlan.all", "parameter.dryRun"].contains(path))
+                !["inMaintenance", "force", "isLocked"].contains(property)
+                    && !["BackupPlan.all", "Threshold.all", "parameter.dryRun"].contains(path))
         case .nullable(let inner): return value(of: inner, called: path)
         case .list(let element, _): return [value(of: element, called: path)]
         case .map(keys: .form(let keys), let values): return [keys.example: value(of: values, called: path)]
@@ -47,6 +48,7 @@ enum OpenAPIExample {
     private static let unusual: Set = [
         "AlertSettings.mailTokenURL", "AlertSettings.mailClientID", "AlertSettings.mailScope", "ChangeAlertSettings.mailTokenURL",
         "ChangeAlertSettings.mailClientID", "ChangeAlertSettings.mailScope", "ChangeAlertSettings.mailClientSecret",
+        "SetThreshold.all", "SetThreshold.groups", "SetThreshold.machines",
         "SelfTestRequest.fence", "SelfTestRequest.noBackup", "SelfTest.endedAt", "SelfTestCheck.from", "SelfTestCheck.repository",
         "SelfTestCheck.network", "SelfTestCheck.target", "SelfTestCheck.milliseconds", "SelfTestCheck.writeMicroseconds",
         "SelfTestCheck.mebibytesPerSecond", "SelfTestCheck.code", "SelfTestCheck.cause", "SelfTestCheck.remedy",
@@ -204,7 +206,7 @@ enum OpenAPIExample {
 
     private static let numbers = [
         "memoryMiB": 1_024, "virtualCPUs": 2, "maximumMemoryMiB": 2_048, "maximumVirtualCPUs": 4, "networkKbps": 1_000_000,
-        "speedKbps": 1_000_000, "rateKbps": 1_000_000,
+        "speedKbps": 1_000_000, "rateKbps": 1_000_000, "above": 90, "Threshold.minutes": 10, "SetThreshold.minutes": 10,
         "totalMemoryMiB": 16_384, "reservedMemoryMiB": 1_024, "processors": 8,
         "coresPerSocket": 4, "threadsPerCore": 2, "capacityMiB": 102_400, "overcommitRatio": 4,
         "voterLimit": 5, "voterReplacementSeconds": 600, "changedAt": 117, "status": 404, "index": 117, "Meta.servers": 12,

@@ -90,6 +90,8 @@ enum OpenAPIProblems {
         case "tokens": .notFound("join token", "12", list: .joinTokens)
         case "tasks": .notFound("task", "12", list: .tasks)
         case "alerts": AlertHandlers.notOpen
+        case "alert-thresholds" where operation.request == NoBody.self:
+            APIRefusal(PoolRefusal(.alertNotFound, .noSuchThreshold(threshold: "busy")))
         case "sso": APIRefusal(SignOnFailure.absent)
         case "repositories": .notFound("repository", "mian", among: ["main"], list: .repositories)
         case "volumes": .notFound("volume", "web1-disk1", among: ["web01-disk1"], list: .volumes)

@@ -309,6 +309,7 @@ struct PoolRestoreHandlers: Handlers {
             return try reading.command(template, from: source, api.review)
         case .rule(let rule, let members): return try reading.command(rule, with: members)
         case .plan(let plan): return try reading.command(plan)
+        case .threshold(let threshold): return try reading.command(threshold)
         case .settings(let settings): return reading.command(settings)
         case .target(let target):
             document.notes.append(

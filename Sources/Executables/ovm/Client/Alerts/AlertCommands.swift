@@ -18,7 +18,10 @@ struct AlertCommands: AsyncParsableCommand {
               ovm alert set --mail-to ops@example.org --mail-server smtp://mail.example.org
               ovm alert test
             """,
-        subcommands: [List.self, Show.self, Acknowledge.self, Mute.self, Reset.self, Settings.self, Change.self, Unset.self, Test.self])
+        subcommands: [
+            List.self, Show.self, Acknowledge.self, Mute.self, Reset.self, ThresholdCommand.self, Settings.self, Change.self, Unset.self,
+            Test.self,
+        ])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
