@@ -7,6 +7,8 @@ package struct SimulatedLoad: Hashable, Sendable, Codable {
     /// The seconds that its CPUs run and wait, together.
     package var running: Double?
     package var waiting: Double?
+    /// The further seconds that only its first CPU runs.
+    package var runningOnFirst: Double?
     /// The bytes that it writes to its first disk, their requests, and the sum of the requests' times.
     package var diskBytes: Double?
     package var diskRequests: Double?
@@ -24,7 +26,7 @@ package struct SimulatedLoad: Hashable, Sendable, Codable {
     package init() {}
 
     private static var amounts: [WritableKeyPath<SimulatedLoad, Double?>] {
-        [\.running, \.waiting, \.diskBytes, \.diskRequests, \.diskMilliseconds, \.droppedPackets]
+        [\.running, \.runningOnFirst, \.waiting, \.diskBytes, \.diskRequests, \.diskMilliseconds, \.droppedPackets]
     }
 
     /// A sum cannot overflow a counter.

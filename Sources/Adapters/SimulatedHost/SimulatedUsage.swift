@@ -102,9 +102,11 @@ struct UsageDocument: Codable, Sendable {
         /// Only the first disk and the first interface have the planted load.
         func added(_ amount: Double?, _ place: Int) -> UInt64 { place == 0 ? UInt64(amount ?? 0) : 0 }
         let usual: Duration = .milliseconds(Int64(busy) * Int64(virtualCPUs))
+        let shared: Duration = usual + .seconds(min(planted?.running ?? 0, 1e9))
+        let ofFirst: Duration = .seconds(min(planted?.runningOnFirst ?? 0, 1e9))
         var usage: DomainUsage = DomainUsage(
             domain: domain, ownership: owner,
-            processorTime: usual + .seconds(min(planted?.running ?? 0, 1e9)), memory: UInt64(memory) * 1_048_576,
+            processorTime: shared + ofFirst, memory: UInt64(memory) * 1_048_576,
             disks: (0..<disks).map { place in
                 let (reads, writes) = (count(20, place), count(12, place))
                 let requests: UInt64 = added(planted?.diskRequests, place)
@@ -123,6 +125,11 @@ struct UsageDocument: Codable, Sendable {
                 interface.droppedPackets = added(planted?.droppedPackets, place)
                 return interface
             })
+        if virtualCPUs > 1 {
+            // All further CPUs would have the same time.
+            usage.timesOfProcessors = Array(repeating: shared / virtualCPUs, count: min(virtualCPUs, 512))
+            usage.timesOfProcessors[0] += ofFirst
+        }
         usage.waitTime = usual / 50 + .seconds(min(planted?.waiting ?? 0, 1e9))
         usage.cap = slowedCap ?? planted?.cap
         let usedPercent: Int = planted?.memoryPercent ?? 30 + Int(owner.machine.number % 5) * 10

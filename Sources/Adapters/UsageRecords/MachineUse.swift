@@ -20,6 +20,8 @@ package struct MachineUse: Hashable, Sendable {
     package let cap: Int?
     /// The used part by the guest's own report, at the end of the time.
     package let guestMemory: Double?
+    /// The part of the time in which the busiest virtual CPU of each step ran. Nil if the domain has only one.
+    package internal(set) var busiestProcessor: Double?
 }
 
 extension MachineUse {
@@ -46,7 +48,7 @@ extension MachineUse {
                 processors: Int(clamping: used / milliseconds), memory: Int(clamping: domain.memory / 1_048_576), traffic: traffic,
                 strain: strain),
             disks: disks, packets: counters.ofInterfaces(\.receivedPackets).map { $0 + (counters.ofInterfaces(\.sentPackets) ?? 0) },
-            cap: domain.cap, guestMemory: domain.guestMemory?.share)
+            cap: domain.cap, guestMemory: domain.guestMemory?.share, busiestProcessor: counters.busiestProcessor)
     }
 
     /// The average of this step and earlier ones.
@@ -54,8 +56,8 @@ extension MachineUse {
         let all: [MachineUse] = earlier + [self]
         var mean: MachineUse = self
         mean.level = UsageMean(of: all.map(\.level)).level
-        let packets: [Double] = all.compactMap(\.packets)
-        mean.packets = packets.isEmpty ? nil : packets.reduce(0, +) / Double(packets.count)
+        mean.packets = Self.average(of: all.compactMap(\.packets))
+        mean.busiestProcessor = Self.average(of: all.compactMap(\.busiestProcessor))
         for place in disks.indices {
             let same: [Disk] = all.flatMap(\.disks).filter { $0.name == disks[place].name }
             let level: UsageLevel = UsageMean(of: same.map(\.level)).level
@@ -64,6 +66,8 @@ extension MachineUse {
         }
         return mean
     }
+
+    private static func average(of figures: [Double]) -> Double? { figures.isEmpty ? nil : figures.reduce(0, +) / Double(figures.count) }
 }
 
 extension MachineUse.Disk {
@@ -82,6 +86,13 @@ private struct CounterChange {
         guard let before: UInt64 = start, let count: UInt64 = counter(domain) else { return nil }
         // A counter begins again when the guest reconnects the device.
         return Double(count >= before ? count - before : count) / seconds
+    }
+
+    var busiestProcessor: Double? {
+        let rates: [Double] = domain.timesOfProcessors.indices.compactMap { number -> Double? in
+            rate { usage in usage.timesOfProcessors.dropFirst(number).first.map { UInt64(clamping: $0.wholeNanoseconds) } }
+        }
+        return rates.max().map { min(1, $0 / 1e9) }
     }
 
     /// The sum of the known rates.

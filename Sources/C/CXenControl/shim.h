@@ -199,6 +199,12 @@ static inline int ovm_scheduler_sample(const ovm_scheduler *_Nonnull scheduler, 
     return count;
 }
 
+/* The nanoseconds that one virtual CPU has run. Negative after a failure. */
+static inline int64_t ovm_scheduler_time(const ovm_scheduler *_Nonnull scheduler, uint32_t domain, uint32_t number) {
+    xc_vcpuinfo_t info;
+    return scheduler->vcpu(scheduler->xen.handle, domain, number, &info) == 0 ? (int64_t)info.cpu_time : -1;
+}
+
 /* The cap in hundredths of one CPU. 0 without one, and with a scheduler that has no caps. */
 static inline unsigned ovm_scheduler_cap(const ovm_scheduler *_Nonnull scheduler, uint32_t domain) {
     struct xen_domctl_sched_credit2 credit2;

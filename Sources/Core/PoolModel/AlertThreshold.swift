@@ -81,7 +81,6 @@ package struct MachineLoad: Hashable, Sendable {
     package var waitsForStorage: Bool?
     /// The repository of that disk. Nil for a disk outside the repositories.
     package var slowRepository: RepositoryID?
-    /// Rounded up.
     package var figures: [ThresholdFigure: Int] = [:]
 
     package init() {}

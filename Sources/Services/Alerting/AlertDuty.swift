@@ -5,7 +5,7 @@ import FoundationEssentials
 package import Logging
 import PoolMessages
 package import PoolModel
-import PoolStateMachine
+package import PoolStateMachine
 package import ServerEnvironment
 import SystemBasics
 
@@ -15,6 +15,8 @@ import SystemBasics
 package actor AlertDuty: AlertPort {
     /// The ends of the certificates that this server uses now.
     package typealias CertificateEnds = @Sendable () -> (server: PoolTime, authority: PoolTime)
+    /// Collects the measurements of the last minute from all servers. It gets a view of the whole pool.
+    package typealias Loads = @Sendable (PoolView) async -> [VirtualMachineID: MachineLoad]
 
     /// The state, as far as a delivery needs it.
     private struct Desk: Sendable {
@@ -50,6 +52,7 @@ package actor AlertDuty: AlertPort {
     private let clock: any ClockPort
     private let directory: DataDirectory
     private let certificates: CertificateEnds
+    private let loads: Loads
     private let courier: AlertCourier
     private let log: Logger
     /// Tests have their own threads, so that they cannot delay an alert.
@@ -57,6 +60,7 @@ package actor AlertDuty: AlertPort {
     private let testThreads = CallThreads(name: "ovm.alerts", most: 4, mostWaiting: 2)
 
     private var watch = AlertWatch()
+    private var loadWatch: LoadWatch = LoadWatch()
     /// The losses that this server saw when it last had a master.
     private var losses: (subjects: [String], seen: MonotonicInstant) = ([], .zero)
     private var room: (lack: Message?, checked: MonotonicInstant)?
@@ -65,7 +69,7 @@ package actor AlertDuty: AlertPort {
 
     package init(
         on server: ServerID, pool: any PoolGateway, clock: any ClockPort, directory: DataDirectory, courier: AlertCourier = AlertCourier(),
-        log: Logger, certificates: @escaping CertificateEnds
+        log: Logger, loads: @escaping Loads, certificates: @escaping CertificateEnds
     ) {
         self.server = server
         self.pool = pool
@@ -73,6 +77,7 @@ package actor AlertDuty: AlertPort {
         self.directory = directory
         self.courier = courier
         self.log = log
+        self.loads = loads
         self.certificates = certificates
         do {
             let bytes = try directory.read(Self.file(in: directory), limit: 4_096)
@@ -87,6 +92,7 @@ package actor AlertDuty: AlertPort {
     package func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask { await Self.repeating(rest: 20) { await self.review() } }
+            group.addTask { while await Cadence.wait(LoadWatch.interval) { await self.measure() } }
             for channel in AlertChannel.allCases { group.addTask { await Self.repeating(rest: 0) { await self.deliver(by: channel) } } }
         }
     }
@@ -101,6 +107,15 @@ package actor AlertDuty: AlertPort {
 
     // MARK: Opening and ending
 
+    /// Counts one minute of the machines' load, and has the pool note the space of its repositories once a day.
+    func measure() async {
+        let read = await pool.read(.stale) { state, context -> PoolState? in context.mastership.isMaster ? state : nil }
+        guard case .value(let state?, _) = read, state.watchesLoad else { return }
+        let measured: [VirtualMachineID: MachineLoad] = await loads(PoolView(state, seenBy: .everything))
+        loadWatch.add(measured, in: state, at: clock.now().wall)
+        if state.isSpaceNoteDue(at: clock.now().wall) { _ = await propose(.noteSpace) }
+    }
+
     /// Compares the causes with the list once.
     func review() async {
         let server = server
@@ -108,12 +123,11 @@ package actor AlertDuty: AlertPort {
         let ends = certificates()
         let crashes = CrashRecord.recentCrashes(in: directory.crashFile)
         let recent = room.flatMap { now.monotonic - $0.checked < Self.roomInterval ? $0 : nil }
-        let read = await pool.read(.stale) { state, context in
+        let read = await pool.read(.stale) { [loadWatch] state, context in
             let (causes, isMaster) = (AlertCauses(state, at: now.wall), context.mastership.isMaster)
             let room = isMaster ? recent ?? (state.roomForOneFailure().message, now.monotonic) : nil
-            let findings =
-                causes.of(server, certificateEnd: ends.server, crashes: crashes)
-                + (isMaster ? causes.ofPool(lackOfRoom: room?.lack, authorityEnd: ends.authority) : [])
+            var findings: [AlertFinding] = causes.of(server, certificateEnd: ends.server, crashes: crashes)
+            if isMaster { findings += causes.ofPool(lackOfRoom: room?.lack, authorityEnd: ends.authority) + loadWatch.findings(in: state) }
             let losses: [String] = !isMaster && context.voters.contains(server) ? causes.subjectsOfLosses : []
             return (
                 losses: losses, findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
@@ -122,6 +136,8 @@ package actor AlertDuty: AlertPort {
         }
         guard case .value(let seen, let context) = read, !context.isStopping else { return }
         room = seen.room
+        // Another master counts the minutes now. During an election the counts stay.
+        if let master: ServerID = context.mastership.master, master != server { loadWatch = LoadWatch() }
         let hasMaster = context.mastership.master != nil && context.age ?? Self.mostAge < Self.mostAge
         changeOwnAlert { $0.follow(hasMaster: hasMaster, channels: seen.channels, at: now) }
         if hasMaster { losses = (subjects: seen.losses, seen: now.monotonic) }

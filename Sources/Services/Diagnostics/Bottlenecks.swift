@@ -30,11 +30,19 @@ struct Bottlenecks {
         }
         // A few samples of an idle machine must not look like a long wait.
         if waiting >= 0.1, waiting >= 0.2 * (waiting + running) { return waitingProcessors(waiting / (waiting + running)) }
-        guard machine.virtualCPUs > 0, running >= 0.9 * Double(machine.virtualCPUs) else { return nil }
+        guard machine.virtualCPUs > 0, running >= 0.9 * Double(machine.virtualCPUs) else { return oneBusyProcessor }
         return finding(
             .processorsBusy, "All its own CPUs are busy.",
             "It uses \(percent(min(1, running / Double(machine.virtualCPUs)))) of their time.",
             remedy: "Look for the busy program in the guest, or give the machine more virtual CPUs than \(machine.virtualCPUs).")
+    }
+
+    private var oneBusyProcessor: BottleneckDocument? {
+        guard let busiest: Double = machine.busiestProcessor, busiest >= 0.9 else { return nil }
+        return finding(
+            .oneProcessorBusy, "At least one of its \(machine.virtualCPUs) CPUs is busy all the time.",
+            "The busiest one runs \(percent(busiest)) of the time, while others have time left.",
+            remedy: "Look for a program in the guest that uses only one CPU. More virtual CPUs do not make it faster.")
     }
 
     private func waitingProcessors(_ share: Double) -> BottleneckDocument {
@@ -58,9 +66,7 @@ struct Bottlenecks {
                 .diskStalled, "Its disk \(stalled.name) does not answer.", "No request has ended for 15 seconds.",
                 remedy: "Check the connection of server \(machine.server) to \(storage(of: stalled)).")
         }
-        guard
-            let slowest: RecentDiskDocument = machine.disks.filter(\.isSlow).max(by: { $0.waitingRequests ?? 0 < $1.waitingRequests ?? 0 })
-        else { return nil }
+        guard let slowest: RecentDiskDocument = machine.slowestDisk else { return nil }
         let wait: String = "Its disk \(slowest.name) waits \(whole(slowest.latencyMs ?? 0)) ms for each request."
         if let repository: RecentRepositoryDocument = repositories.first(where: { $0.name == slowest.repository }),
             let neighbour: BottleneckDocument = neighbour(in: repository, wait)
@@ -82,19 +88,23 @@ struct Bottlenecks {
 
     private func storage(of disk: RecentDiskDocument) -> String { disk.repository.map { "repository \($0)" } ?? "the disk's storage" }
 
-    /// The finding if other machines and jobs cause most of the traffic of a repository.
+    /// The finding if other machines and jobs cause most of the traffic of a repository, or most of its requests.
     private func neighbour(in repository: RecentRepositoryDocument, _ wait: String) -> BottleneckDocument? {
         let foreign: [RepositoryUserDocument] = repository.users.filter { $0.kind != "machine" || $0.id != machine.id }
-        let sum: Double = foreign.reduce(0) { $0 + $1.traffic }
-        guard sum >= 1e6, sum >= 0.5 * repository.traffic, let largest = foreign.max(by: { $0.traffic < $1.traffic }) else { return nil }
-        let traffic: String = "of the traffic of repository \(repository.name)"
+        let total: StorageDemand = StorageDemand(of: repository.users)
+        let sum: StorageDemand = StorageDemand(of: foreign)
+        guard sum.dominates(total), let largest = foreign.max(by: { $0.weight < $1.weight }) else { return nil }
+        func part(_ demand: StorageDemand) -> String {
+            let (share, measure) = demand.largerShare(of: total)
+            return "\(percent(share)) of the \(measure) of repository \(repository.name)."
+        }
         let spread: String = "Move this disk, or those of busy machines, to another repository."
         let kind: RepositoryUserDocument.Kind? = RepositoryUserDocument.Kind(rawValue: largest.kind)
-        guard largest.traffic >= 0.5 * sum, kind != .others else {
-            let evidence: String = "Other machines and jobs cause \(percent(sum / repository.traffic)) \(traffic)."
-            return finding(.repositoryLoaded, wait, evidence, remedy: spread)
+        let weight: Double = foreign.reduce(0) { $0 + $1.weight }
+        guard largest.weight >= 0.5 * weight, kind != .others else {
+            return finding(.repositoryLoaded, wait, "Other machines and jobs cause \(part(sum))", remedy: spread)
         }
-        let cause: String = "causes \(percent(largest.traffic / repository.traffic)) \(traffic)."
+        let cause: String = "causes \(part(StorageDemand(of: [largest])))"
         let end: String =
             largest.id.map { "If task \($0) still runs, wait for its end, or cancel it." }
             ?? "If it still runs, wait for its end, or ask a manager to cancel it."
@@ -152,4 +162,9 @@ struct Bottlenecks {
 extension RecentDiskDocument {
     /// A few slow requests of an idle disk slow nothing down, so the disk must also have a request for a tenth of the time.
     var isSlow: Bool { latencyMs ?? 0 >= 20 && waitingRequests ?? 0 >= 0.1 }
+}
+
+extension RecentMachineDocument {
+    /// The slow disk with the longest queue.
+    var slowestDisk: RecentDiskDocument? { disks.filter(\.isSlow).max { $0.waitingRequests ?? 0 < $1.waitingRequests ?? 0 } }
 }

@@ -50,7 +50,9 @@ struct Diagnosis {
                 .incomplete, "The pool sees no bottleneck in the measured parts of \(patient.name), but it could not measure all.")
         }
         document.findings = findings
-        document.unmeasured = gaps
+        // Most guests never report their memory, and the pool cannot change that. So this gap leaves the verdict as it is.
+        let memory: String = "The guest does not report its use of memory. The guest tools of XCP-ng or XenServer would do that."
+        document.unmeasured = figures.guestMemory == nil ? gaps + [memory] : gaps
         document.figures = figures
         return document
     }
@@ -62,9 +64,6 @@ struct Diagnosis {
     private func unmeasured(_ figures: RecentMachineDocument, _ server: RecentServerDocument?) -> [String] {
         var gaps: [String] = []
         if figures.waitingProcessors == nil { gaps.append("The time that its CPUs wait is unknown.") }
-        if figures.guestMemory == nil {
-            gaps.append("The guest does not report its use of memory. The guest tools of XCP-ng or XenServer would do that.")
-        }
         let timed: [String] = figures.disks.filter { $0.waitingRequests != nil }.map(\.name)
         if let untimed: [String] = patient.disks?.filter({ !timed.contains($0) }) {
             let reason: String = "The server cannot time an emulated disk, or one that QEMU serves."

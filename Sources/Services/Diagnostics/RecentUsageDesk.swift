@@ -40,6 +40,18 @@ package actor RecentUsageDesk {
         await usage(of: whole.activeServers.filter { !$0.isWitness && $0.death == nil }, on: here, in: whole)
     }
 
+    /// The measurements for alerts. A server without machines is not asked.
+    package func loads(on here: ServerID, in whole: PoolView) async -> [VirtualMachineID: MachineLoad] {
+        let servers: [Server] = whole.activeServers.filter { $0.death == nil && !whole.machines(on: $0.id).isEmpty }
+        var repositories: [String: RepositoryID] = [:]
+        for repository in whole.repositories { repositories[repository.name.text] = repository.id }
+        var loads: [VirtualMachineID: MachineLoad] = [:]
+        for machine in await usage(of: servers, on: here, in: whole).machines {
+            loads[VirtualMachineID(machine.id)] = MachineLoad(machine, repositories: repositories)
+        }
+        return loads
+    }
+
     /// - Parameter state: the view of the reader. The diagnosis names nothing that is hidden there.
     package func diagnosis(
         of machine: VirtualMachine, seenIn state: PoolView, on here: ServerID, in whole: PoolView

@@ -30,7 +30,8 @@ extension RecentUsageDocument {
             let users: [RepositoryUserDocument] = repository.users.map { user -> RepositoryUserDocument in
                 let kind: RepositoryUserDocument.Kind = RepositoryUserDocument.Kind(rawValue: user.kind) ?? .copy
                 if let id: UInt64 = user.id, !(kind == .machine ? isHiddenMachine(id) : isHiddenTask(id)) { return user }
-                return RepositoryUserDocument(kind == .machine ? .others : kind, nil, nil, traffic: user.traffic)
+                return RepositoryUserDocument(
+                    kind == .machine ? .others : kind, nil, nil, traffic: user.traffic, operations: user.operations)
             }
             return RecentRepositoryDocument(repository.name, repository.strain, users: users)
         }

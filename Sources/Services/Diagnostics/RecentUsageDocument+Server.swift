@@ -17,7 +17,9 @@ extension RecentUsageDocument {
             for (repository, disks) in Dictionary(grouping: measured.disks, by: \.repository) {
                 guard let repository else { continue }
                 let traffic: Double = disks.reduce(0) { $0 + ($1.traffic.ofDisks ?? 0) }
-                users[repository, default: []].append(RepositoryUserDocument(.machine, id.number, machine.name.text, traffic: traffic))
+                let operations: Double = disks.reduce(0) { $0 + ($1.strain[.diskOperations] ?? 0) }
+                users[repository, default: []].append(
+                    RepositoryUserDocument(.machine, id.number, machine.name.text, traffic: traffic, operations: operations))
             }
         }
         for (job, traffic) in use.jobs {
@@ -55,6 +57,7 @@ extension RecentMachineDocument {
             id: machine.id.number, name: machine.name.text, server: server.name.text, virtualCPUs: machine.requirements.virtualCPUs,
             runningProcessors: Double(use.level.processors) / 1_000)
         waitingProcessors = use.level.strain[.waitingProcessors]?.brief
+        busiestProcessor = use.busiestProcessor?.brief
         cap = use.cap
         guestMemory = use.guestMemory?.brief
         packets = use.packets?.brief
@@ -75,15 +78,19 @@ extension RecentMachineDocument {
 extension RecentRepositoryDocument {
     /// Adds up the users that cannot be told apart, and sorts them.
     init(_ name: String, _ strain: Strain, users: [RepositoryUserDocument]) {
-        var sums: [RepositoryUserDocument: Double] = [:]
-        for var user in users {
-            let traffic: Double = user.traffic
-            user.traffic = 0
-            sums[user, default: 0] += traffic
+        var alike: [RepositoryUserDocument: [RepositoryUserDocument]] = [:]
+        for user in users {
+            var key: RepositoryUserDocument = user
+            key.traffic = 0
+            key.operations = nil
+            alike[key, default: []].append(user)
         }
         var merged: [RepositoryUserDocument] = []
-        for case (var user, let traffic) in sums {
+        for case (var user, let parts) in alike {
+            let requests: [Double] = parts.compactMap(\.operations)
+            let traffic: Double = parts.reduce(0) { $0 + $1.traffic }
             user.traffic = traffic.rounded()
+            if !requests.isEmpty { user.operations = requests.reduce(0, +).brief }
             merged.append(user)
         }
         merged.sort { ($1.traffic, $0.kind, $0.id ?? 0) < ($0.traffic, $1.kind, $1.id ?? 0) }
@@ -96,8 +103,9 @@ extension RecentRepositoryDocument {
 }
 
 extension RepositoryUserDocument {
-    init(_ kind: Kind, _ id: UInt64?, _ name: String?, traffic: Double) {
+    init(_ kind: Kind, _ id: UInt64?, _ name: String?, traffic: Double, operations: Double? = nil) {
         self.init(kind: kind.rawValue, traffic: traffic)
+        self.operations = operations
         self.id = id
         self.name = name
     }

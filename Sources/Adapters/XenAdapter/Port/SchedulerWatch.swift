@@ -26,6 +26,17 @@ final class SchedulerWatch: @unchecked Sendable {
     /// Nil until the domain has been in a sample.
     func waitTime(of domain: UInt32) -> Duration? { samples.withLock { $0.times[domain] } }
 
+    /// The run times of the first virtual CPUs of a domain, as far as Xen tells them.
+    func runTimes(of domain: UInt32, count: UInt32) -> [Duration] {
+        var times: [Duration] = []
+        for number in 0..<count {
+            let nanoseconds: Int64 = ovm_scheduler_time(scheduler, domain, number)
+            guard nanoseconds >= 0 else { break }
+            times.append(.nanoseconds(nanoseconds))
+        }
+        return times
+    }
+
     /// In hundredths of one CPU. Nil without a cap.
     func cap(of domain: UInt32) -> Int? {
         let cap: UInt32 = ovm_scheduler_cap(scheduler, domain)

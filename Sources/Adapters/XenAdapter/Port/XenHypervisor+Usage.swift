@@ -17,21 +17,23 @@ extension XenHypervisor {
 
     private func usage(_ context: XenContext) throws(XenFailure) -> [DomainUsage] {
         let store = try XenStore(library)
-        var found: [(domain: UInt32, ownership: DomainOwnership, nanoseconds: UInt64, kibibytes: UInt64)] = []
+        var found: [(domain: UInt32, ownership: DomainOwnership, nanoseconds: UInt64, kibibytes: UInt64, processors: UInt32)] = []
         try forEachDomain(context) { info in
             guard info.domid != 0, let ownership = ownership(of: info.domid, Self.uuid(of: info), store) else { return }
-            found.append((info.domid, ownership, info.cpu_time, info.current_memkb))
+            let processors: UInt32 = info.vcpu_online > 1 ? info.vcpu_max_id &+ 1 : 0
+            found.append((info.domid, ownership, info.cpu_time, info.current_memkb, processors))
         }
         let devices = BackendStatistics(of: Set(found.map(\.domain)))
         let scheduler: SchedulerWatch? = schedulerWatch.withLock { watch in
             if watch == nil { watch = SchedulerWatch() }
             return watch
         }
-        return found.map { domain, ownership, nanoseconds, kibibytes in
+        return found.map { domain, ownership, nanoseconds, kibibytes, processors in
             var usage: DomainUsage = DomainUsage(
                 domain: domain, ownership: ownership, processorTime: .nanoseconds(Int64(clamping: nanoseconds)),
                 memory: Self.bytes(kibibytes: kibibytes), disks: devices.disks[domain] ?? [], interfaces: devices.interfaces[domain] ?? [])
             usage.waitTime = scheduler?.waitTime(of: domain)
+            usage.timesOfProcessors = scheduler?.runTimes(of: domain, count: processors) ?? []
             usage.cap = scheduler?.cap(of: domain)
             usage.guestMemory = Self.guestMemory(of: domain, store)
             return usage

@@ -189,9 +189,14 @@ struct AgentProcess {
         let survey: UsageSurvey = UsageSurvey(pool: loop, domain0: machines as? any Domain0Port) { volumes.copyTraffic() }
         let query = try NetworkAddress.required(configuration.apiAddress)
         let archive = PoolReplay(past: storage, decoder: WireStateSnapshotCoding())
+        let members: MemberQueries = MemberQueries(pool: configuration.pool, directory: directory)
+        let recentUsage: RecentUsageDesk = RecentUsageDesk(history: history, members: members, clock: poolClock)
         let alerts = AlertDuty(
-            on: ServerID(configuration.server), pool: loop, clock: poolClock, directory: directory, log: Logger(label: "ovm.alerts")
-        ) { (server: PoolTime(endOf: certificates.certificate), authority: PoolTime(endOf: certificates.issuer.certificate)) }
+            on: ServerID(configuration.server), pool: loop, clock: poolClock, directory: directory, log: Logger(label: "ovm.alerts"),
+            loads: { [here = ServerID(configuration.server)] whole in await recentUsage.loads(on: here, in: whole) },
+            certificates: {
+                (server: PoolTime(endOf: certificates.certificate), authority: PoolTime(endOf: certificates.issuer.certificate))
+            })
         let addresses = AgentNetworks.addresses(configuration, queryHost: query.host)
         let selfTests: SelfTestDesk = SelfTestDesk(
             on: ServerID(configuration.server), pool: PoolAccess(loop, archive), consoles: consoles, hypervisor: hypervisor,
@@ -207,7 +212,7 @@ struct AgentProcess {
             monitoring: APIMonitoring(
                 factory: store, sources: [ProcessFigures(), loop, storage, network, renewal, store],
                 usage: { () async throws(HypervisorError) in try await hypervisor.usage() }, history: history,
-                members: MemberQueries(pool: configuration.pool, directory: directory), networks: networks?.host, addresses: addresses),
+                members: members, networks: networks?.host, addresses: addresses),
             review: .ofAllHypervisors, consoles: consoles, volumes: volumes,
             signOn: IdentityProvider(
                 file: directory.signOnFile, clock: poolClock, group: MultiThreadedEventLoopGroup.singleton,
