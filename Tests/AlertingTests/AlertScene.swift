@@ -32,6 +32,8 @@ final class AlertScene: PoolGateway, ClockPort {
         var hasMaster = true
         var master = AlertScene.alpha
         var losesWrites = false
+        var loads: [VirtualMachineID: MachineLoad] = [:]
+        var measurements = 0
     }
 
     static let password = #"se"c\ret pa:ss"#
@@ -111,9 +113,15 @@ final class AlertScene: PoolGateway, ClockPort {
     /// A new duty is a new master, or an agent after its restart.
     func duty(_ courier: AlertCourier = AlertCourier()) -> AlertDuty {
         let log = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        return AlertDuty(on: Self.alpha, pool: self, clock: self, directory: DataDirectory(folder), courier: courier, log: log) {
-            (PoolTime(milliseconds: 1 << 50), PoolTime(milliseconds: 1 << 50))
-        }
+        return AlertDuty(
+            on: Self.alpha, pool: self, clock: self, directory: DataDirectory(folder), courier: courier, log: log,
+            loads: { _ in
+                self.facts.withLock { facts in
+                    facts.measurements += 1
+                    return facts.loads
+                }
+            },
+            certificates: { (PoolTime(milliseconds: 1 << 50), PoolTime(milliseconds: 1 << 50)) })
     }
 
     /// Lets the duty work once in each second.

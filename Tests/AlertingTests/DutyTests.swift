@@ -31,6 +31,34 @@ struct DutyTests {
         #expect(scene.table.all.map(\.unsent) == [[]])
     }
 
+    @Test("only the master measures, and it sends one message about a machine that waits")
+    func sendsWait() async throws {
+        let scene = try AlertScene()
+        scene.apply(.raiseFormat(version: PoolCommand.newestFormat), by: .master(AlertScene.alpha))
+        scene.useBothChannels()
+        let requirements = MachineRequirements(domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1)
+        let name = try #require(VirtualMachineName("web"))
+        let uuid = UniqueIdentifier(high: 5, low: 5)
+        scene.apply(
+            .createMachine(MachineDefinition(name: name, uuid: uuid, configuration: "", requirements: requirements, preferredServers: [])))
+        let web = try #require(scene.facts.withLock { $0.state.machine(named: name)?.id })
+        scene.apply(.startMachine(web))
+        var load = MachineLoad()
+        load.waitsForProcessors = true
+        scene.facts.withLock { [load] in $0.loads = [web: load] }
+        let duty = scene.duty()
+
+        scene.facts.withLock { $0.master = AlertScene.beta }
+        await duty.measure()
+        scene.facts.withLock { $0.master = AlertScene.alpha }
+        for _ in 0..<10 { await duty.measure() }
+        await scene.pass(2, duty)
+        await scene.pass(15, scene.duty())
+
+        #expect(scene.facts.withLock { $0.measurements } == 10)
+        #expect(try scene.received().compactMap(\.alerts) == [["open alert-cpus-wait"]])
+    }
+
     @Test("the subject and the text begin with the machines that are down, and a long reason does not push the advice out")
     func beginsWithWorstAlert() async throws {
         let scene: AlertScene = try AlertScene()

@@ -35,7 +35,7 @@ private struct Scene {
     var usage: RecentUsageDocument {
         var measured = machine
         measured.disks = [disk]
-        let users = neighbours + [RepositoryUserDocument(.machine, 1, "web01", traffic: 2e6)]
+        let users = neighbours + [RepositoryUserDocument(.machine, 1, "web01", traffic: 2e6, operations: disk.operations)]
         var main = RecentRepositoryDocument(name: "main", traffic: users.reduce(0) { $0 + $1.traffic }, users: users)
         main.operations = disk.operations
         main.latencyMs = disk.latencyMs
@@ -43,6 +43,7 @@ private struct Scene {
     }
 
     var diagnosis: DiagnosisDocument { Diagnosis(of: patient, in: usage).document }
+    var load: MachineLoad { MachineLoad(usage.machines[0], repositories: ["main": RepositoryID(3)]) }
     var causes: [String] { diagnosis.findings.map(\.cause) }
 }
 
@@ -185,20 +186,75 @@ struct DiagnosisTests {
         #expect(scene.causes == [])
     }
 
-    @Test("each part without a measurement is named, and the verdict is not clear", arguments: 0..<7)
+    @Test("each part without a measurement is named, and the verdict is not clear", arguments: 0..<6)
     func namesGaps(part: Int) {
         var scene = Scene()
         switch part {
         case 0: scene.machine.waitingProcessors = nil
-        case 1: scene.machine.guestMemory = nil
+        case 1: scene.machine.droppedPackets = nil
         case 2: scene.disk.waitingRequests = nil
         case 3: scene.patient.disks = ["xvda", "xvdb"]
         case 4: scene.patient.disks = nil
-        case 5: scene.machine.droppedPackets = nil
         default: scene.server.domain0Processors = nil
         }
 
         #expect(scene.diagnosis.verdict == "incomplete" && scene.diagnosis.unmeasured.count == 1)
+    }
+
+    @Test("a sound machine without guest tools is clear, and the answer names the memory as unseen")
+    func clearsWithoutTools() {
+        var scene = Scene()
+        scene.machine.guestMemory = nil
+
+        #expect(scene.diagnosis.verdict == "clear")
+        #expect(scene.diagnosis.unmeasured.map { $0.hasPrefix("The guest does not report its use of memory.") } == [true])
+    }
+
+    @Test("one saturated CPU among several is a bottleneck, and the same work on all of them is none")
+    func findsOneBusyProcessor() {
+        var scene = Scene()
+        scene.machine.runningProcessors = 1.05
+        scene.machine.busiestProcessor = 0.55
+        let spread = scene.causes
+        scene.machine.busiestProcessor = 0.99
+
+        #expect(spread == [] && scene.causes == ["one-cpu-busy"])
+    }
+
+    @Test("a neighbour with many small requests is named, also for a reader who does not see it, but not beside a large backup")
+    func findsSmallRequests() {
+        var scene = Scene()
+        scene.setDisk(latency: 40)
+        scene.neighbours = [RepositoryUserDocument(.machine, 2, "db01", traffic: 5e5, operations: 950)]
+        let alone = scene.diagnosis.findings.map(\.evidence)
+        let hidden = Diagnosis(of: scene.patient, in: scene.usage.hiding(machines: { $0 != 1 }, tasks: { _ in true })).document
+        scene.neighbours.append(RepositoryUserDocument(.backup, 7, "files01", traffic: 2.475e8))
+
+        #expect(alone == ["Virtual machine db01 causes 95 % of the requests of repository main."])
+        #expect(hidden.findings.map(\.evidence) == ["Other machines and jobs cause 95 % of the requests of repository main."])
+        #expect(scene.diagnosis.findings.map(\.evidence) == ["The backup of files01 causes 99 % of the traffic of repository main."])
+    }
+
+    @Test("alerts get the waits that the machine does not cause itself, and no value that was not measured")
+    func feedsAlerts() {
+        var scene = Scene()
+        #expect(scene.load.figures == [.processorUse: 25, .processorWait: 1, .guestMemory: 50, .diskLatency: 2])
+        var storage: [Bool?] = []
+        for (latency, operations) in [(30.0, 50.0), (80, 2_000), (80, 0.2), (80, 20)] {
+            scene.setDisk(latency: latency, operations: operations)
+            storage.append(scene.load.waitsForStorage)
+        }
+        #expect(storage == [false, false, false, true] && scene.load.slowRepository == RepositoryID(3))
+
+        scene.machine.waitingProcessors = 1.5
+        let uncapped = scene.load.waitsForProcessors
+        scene.machine.cap = 100
+        #expect(uncapped == true && scene.load.waitsForProcessors == false)
+
+        scene.machine.waitingProcessors = nil
+        scene.machine.guestMemory = nil
+        scene.disk.waitingRequests = nil
+        #expect(scene.load.waitsForProcessors == nil && scene.load.waitsForStorage == nil && scene.load.figures == [.processorUse: 25])
     }
 
     @Test("a silent server may be the one that loads the repository")
@@ -233,5 +289,6 @@ struct DiagnosisTests {
         #expect(main.operations == 200)
         #expect(main.users.map(\.name) == ["files01", "web01"])
         #expect(main.users.map(\.traffic) == [9e6, 4e6])
+        #expect(main.users.map(\.operations) == [nil, 200])
     }
 }

@@ -30,7 +30,10 @@ struct AlertRightsTests {
 
     @Test(
         "a manager silences the alerts of servers, storage and machines",
-        arguments: ["server/2", "server/2/disk", "repository/1/space", "machines/failed", "lease/master", "backups", "restore-tests"])
+        arguments: [
+            "server/2", "server/2/disk", "repository/1/space", "machines/failed", "lease/master", "backups", "restore-tests", "load/cpu",
+            "threshold/7",
+        ])
     func acceptsManager(subject: String) throws {
         var scene = try PoolScene()
         let manager = try scene.createAccount("max", .manager).principal

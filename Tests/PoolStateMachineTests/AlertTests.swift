@@ -6,6 +6,7 @@ import Testing
 struct WatchedPool {
     var storage: StorageScene
     var watch = AlertWatch()
+    var loadWatch = LoadWatch()
     var takesAdvice = false
     var lackOfRoom: Message?
     var certificateEnd = PoolTime(milliseconds: 1 << 50)
@@ -87,7 +88,7 @@ struct WatchedPool {
             let causes = AlertCauses(scene.state, at: time)
             let findings =
                 causes.ofPool(lackOfRoom: lackOfRoom, authorityEnd: certificateEnd)
-                + causes.of(PoolScene.one, certificateEnd: certificateEnd)
+                + causes.of(PoolScene.one, certificateEnd: certificateEnd) + loadWatch.findings(in: scene.state)
             let alerts = causes.alerts(watchedBy: PoolScene.one, isMaster: true)
             let wanted = findings.filter { takesAdvice || $0.cause.severity != .advice }
             guard let report = watch.report(wanted, beside: alerts, at: .zero + .milliseconds(scene.clock), time: time) else { continue }

@@ -1,5 +1,6 @@
 import APIDocuments
 import Foundation
+import PoolModel
 import ServerEnvironment
 import Testing
 
@@ -59,7 +60,7 @@ struct DiskHealthCheckTests {
         let replaced = await check.run()
 
         #expect(failing.code == "disk-failing" && failing.detail == "The disk /dev/sda reports that it is failing.")
-        #expect(asleep.code == "disk-failing")
+        #expect(asleep.code == "disk-failing" && FailedChecks([asleep]).codes == ["disk-failing"])
         #expect(replaced.status == .passed)
     }
 

@@ -77,6 +77,20 @@ struct UsageTests {
         #expect(scene.model.control(.load(domain: domain, load), now: scene.now) != nil)
     }
 
+    @Test("a load on the first CPU adds to its time and to the sum")
+    func plantsLoadOnOne() throws {
+        var scene = Scene()
+        let domain = try scene.runningDomain(7)
+        var load = SimulatedLoad()
+        load.runningOnFirst = 0.5
+
+        #expect(scene.model.control(.load(domain: domain, load), now: scene.now) == nil)
+        _ = scene.elapse(8_000)
+
+        let usage = try #require(scene.model.usage(at: scene.now).first)
+        #expect(usage.timesOfProcessors == [.seconds(5), .seconds(1)] && usage.processorTime == .seconds(6))
+    }
+
     @Test("simulated work begins at zero and only grows, at a pace that changes", arguments: [0, 7_020, UInt64.max])
     func varies(seed: UInt64) {
         let activity = SimulatedActivity(seed: seed)

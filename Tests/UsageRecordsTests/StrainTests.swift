@@ -26,6 +26,7 @@ struct StrainTests {
         var domain = DomainUsage(
             domain: 1, ownership: DomainOwnership(pool: Self.pool, machine: Self.machine, epoch: PlacementEpoch(1)), processorTime: .zero,
             memory: 1 << 30, disks: [disk], interfaces: [interface])
+        domain.timesOfProcessors = [.seconds(seconds) / 4, .seconds(seconds) * 3 / 4]
         domain.waitTime = .seconds(seconds) / 2
         domain.guestMemory = MemoryUse(totalKibibytes: 1 << 20, availableKibibytes: 1 << 18)
         var surroundings = UsageSurroundings()
@@ -65,6 +66,7 @@ struct StrainTests {
         let recent = try #require(await history.recentUse(at: .zero + .seconds(95)))
 
         #expect(first?.machines[Self.machine]?.disks.map(\.strain.latencyMilliseconds) == [40])
+        #expect(recent.machines[Self.machine]?.busiestProcessor == 0.75)
         #expect(recent.jobs == [Self.backup: 100])
         #expect(recent.machines[Self.machine]?.packets == 6 && recent.machines[Self.machine]?.guestMemory == 0.75)
         #expect(await history.recentUse(at: .zero + .seconds(150)) == nil)

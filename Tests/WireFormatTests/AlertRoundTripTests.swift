@@ -41,4 +41,28 @@ struct AlertRoundTripTests {
         #expect(state.alerts.all.count == 2 && state.alerts.settings.mailClient == change.mailClient)
         #expect(PoolCommand.alerts(.configure(change)).minimumFormat == 2)
     }
+
+    @Test("thresholds and the notes of space come back as they were, and need format 2")
+    func roundTripsLoad() throws {
+        var threshold = AlertThreshold(name: try #require(ThresholdName("busy")), figure: .diskLatency, limit: 30, minutes: 5)
+        threshold.tags = [try #require(TagSelector("env=prod"))]
+        threshold.machines = [UniqueIdentifier(high: 1, low: 2), UniqueIdentifier(high: 3, low: 4)]
+        threshold.groups = [GroupID(5), GroupID(6)]
+        var old = AlertThreshold(name: try #require(ThresholdName("old")), figure: .snapshotAge, limit: 7, minutes: nil)
+        old.isForAll = true
+        var parts = try WireRoundTripTests.busyState().parts
+        let entries = [ThresholdTable.Entry(threshold, number: LogIndex(3)), ThresholdTable.Entry(old, number: LogIndex(2))]
+        parts.alerts.thresholds = try #require(ThresholdTable(entries))
+        let notes = [SpaceHistory.Note(minute: 9, mebibytes: 8), SpaceHistory.Note(minute: 2_000, mebibytes: 7)]
+        parts.alerts.space = try #require(SpaceHistory([RepositoryID(4): notes]))
+
+        for command in [AlertCommand.putThreshold(threshold), .putThreshold(old), .deleteThreshold(old.name), .noteSpace] {
+            let entry = PoolEntry(command: .alerts(command), principal: .root(ServerID(1)), proposedAt: PoolTime(milliseconds: 7))
+            let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
+            #expect(try WireEntryCoding().decode(WireEntryCoding().record(raft)) == raft)
+            #expect(entry.command.minimumFormat == 2)
+        }
+        let state = try PoolState(restoring: parts)
+        #expect(try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().record(state)).alerts == parts.alerts)
+    }
 }

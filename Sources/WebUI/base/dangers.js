@@ -109,6 +109,7 @@ export const ACTIONS = table({
   "remove-cloud-init": deletion("the cloud-init settings of", "The user data is lost. The guest keeps what cloud-init has set.", "Remove"),
   "remove-ssh-key": deletion("the key", "New machines no longer get the key. Present machines keep it.", "Remove"),
   "delete-rule": deletion("rule", "The pool no longer follows this rule when it places machines."),
+  "delete-threshold": deletion("threshold", "Its alert ends, and the pool no longer watches this limit."),
   "delete-group": deletion("group", "The group is deleted together with its limits."),
   "delete-account": deletion("account", "Its sessions and tokens end at once. Its machines stay."),
   "remove-second-factor": deletion(

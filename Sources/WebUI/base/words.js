@@ -221,3 +221,12 @@ export function machineReason({ status, blockedReason, blockedRemedy, cause, rem
  * @param {string} principal
  */
 export const principalName = (principal) => principal.replace(/^operator /, "");
+
+/**
+ * The machines of a threshold or a backup plan, in words.
+ * @param {{ all: boolean, tags: string[], groups: string[], machines: string[] }} choice
+ */
+export function selection({ all, tags, groups, machines }) {
+  const lists = [tags.length && `Tag ${tags.join(" or ")}`, groups.length && `Group ${groups.join(" or ")}`, machines.join(", ")].filter(Boolean);
+  return all ? "All machines" : lists.join("; ") || "No selection";
+}

@@ -259,6 +259,7 @@ export const COMMANDS = [
     title: "Capacity settings", also: "admission balance threshold", button: "Change",
     page: "servers?tab=failures", role: "administrator",
   },
+  { button: "New threshold", also: "alert limit", page: "alerts", role: "manager" },
   { title: "Alert settings", also: "delivery mail smtp oauth webhook notifications", page: "alerts", role: "administrator" },
   { title: "Pool address", also: "settings virtual ip", page: "settings" },
   { title: "Certificate", also: "settings tls authority", page: "settings" },

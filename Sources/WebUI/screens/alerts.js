@@ -9,6 +9,7 @@ import { Button, Card, Empty, Facts, Heading, ProblemBox, useReading } from "../
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, ifChanged } from "../components/dialog.js";
 import { Table } from "../components/table.js";
+import { ThresholdsCard } from "../components/thresholds.js";
 
 /** @type {Record<string, Look>} */
 const WAY_LOOKS = {
@@ -219,6 +220,7 @@ export function AlertsScreen() {
         ${troubles.some((alert) => alert.subject === "secrets") && html`<${SecretsCard} view=${view} />`}
         ${group("Advice", advice)}
         ${seesWholePool && html`<${DeliveryCard} channels=${value.channels} view=${view} />`}
+        ${seesWholePool && html`<${ThresholdsCard} view=${view} />`}
         ${group("Resolved", resolved)}
       </div>
     `}

@@ -3,7 +3,7 @@ import { html, useState } from "../base/preact.js";
 import { listOf, without } from "../base/addresses.js";
 import { getAll, part, request } from "../base/api.js";
 import { menuItem } from "../base/dangers.js";
-import { count } from "../base/words.js";
+import { count, selection } from "../base/words.js";
 import { Button, Card, Empty, ProblemBox, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu, ifChanged } from "../components/dialog.js";
@@ -15,12 +15,6 @@ const HOURS = [24, 12, 8, 6, 4, 3, 2, 1].map((hours) => [String(hours), hours ==
 
 /** @param {string} word */
 const capital = (word) => word[0].toUpperCase() + word.slice(1);
-
-/** @param {API.BackupPlan} plan */
-function selection({ all, tags, groups, machines }) {
-  const lists = [tags.length && `Tag ${tags.join(" or ")}`, groups.length && `Group ${groups.join(" or ")}`, machines.join(", ")].filter(Boolean);
-  return all ? "All machines" : lists.join("; ") || "No selection";
-}
 
 /** @param {{ plan?: API.BackupPlan, targets: string[], onClose: () => void }} props */
 function PlanDialog({ plan, targets, onClose }) {

@@ -408,6 +408,27 @@ struct SpecTests {
         #expect(SavedPool.Target(target).address == "smb://files/backup")
     }
 
+    @Test("a threshold comes back whole, and only once")
+    func restoresThreshold() async throws {
+        let db = try await machine("db", in: old)
+        var threshold = AlertThreshold(name: try #require(ThresholdName("slow")), figure: .diskLatency, limit: 30, minutes: 5)
+        threshold.tags = [try #require(TagSelector("env=prod"))]
+        threshold.machines = [db.uuid]
+        threshold.groups = [try #require(db.group)]
+        try await apply(.alerts(.putThreshold(threshold)), to: old)
+        try await apply(Self.shop(), to: new)
+        let saved = try #require(try stored(SavedPool(await old.scene.gateway.state)).thresholds?.first)
+        let empty = await view(new)
+        var reading = LostObjectReading(empty, RestorePoolRequest(target: "vault"))
+
+        try await apply(reading.command(saved), to: new)
+
+        let state = await view(new)
+        let blank = AlertThreshold(name: try #require(ThresholdName("x")), figure: .snapshotAge, limit: 1, minutes: nil)
+        expectWhole(threshold, try #require(state.alertThresholds.first), blank: blank, except: "isForAll")
+        #expect(LostObject.threshold(saved).present(in: empty) == nil && LostObject.threshold(saved).present(in: state) != nil)
+    }
+
     @Test("the pool's settings come back whole and only once, and the dangerous ones need a confirmation")
     func restoresSettings() async throws {
         var settings = PoolSettings()

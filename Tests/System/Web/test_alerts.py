@@ -94,3 +94,31 @@ def test_the_login_changes_between_oauth_and_a_password(tab, pool, receivers):
 
     change({"Password": "s3cret"}, login="Password")
     assert "mailClientID" not in settings() and settings()["mailUser"] == "ovm@example.org"
+
+
+def test_a_threshold_is_set_changed_and_deleted(tab, pool):
+    screen = tab()
+    page = screen.open("alerts")
+    page.get_by_role("button", name="New threshold").click()
+    page.get_by_label("Name", exact=True).fill("old")
+    page.get_by_label("Figure").select_option("snapshot-days")
+    page.get_by_label("Above, in days").fill("7")
+    screen.check()
+    page.get_by_role("button", name="Create").click()
+    row = page.get_by_role("row", name="old")
+    expect(row).to_contain_text("Age of a snapshot above 7 days")
+
+    pool.run("alert", "threshold", "set", "old", "--figure", "cpu-percent", "--above", "99", "--for", "2h", "--vm", "web01")
+    expect(row).to_contain_text("For 120 minutes")
+    page.get_by_role("button", name="Actions for old").click()
+    page.get_by_role("menuitem", name="Change").click()
+    page.get_by_label("Tags").fill("env=prod")
+    page.get_by_role("button", name="Save").click()
+    expect(row).to_contain_text("Tag env=prod; web01")
+    assert "env=prod,vm:web01" in pool.run("alert", "threshold", "ls")
+
+    page.get_by_role("button", name="Actions for old").click()
+    page.get_by_role("menuitem", name="Delete").click()
+    page.get_by_role("dialog").get_by_role("button", name="Delete").click()
+    expect(page.get_by_text("The pool has no threshold")).to_be_visible()
+    screen.check()

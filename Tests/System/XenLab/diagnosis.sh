@@ -41,10 +41,13 @@ step "a guest without free memory" 'data=/local/domain/$(domain slow)/data
   in_dom0 "xenstore-rm $data/meminfo_total"'
 step "storage that hangs" 'in_dom0 "fsfreeze --freeze /disk"; status=0; names slow disk-stalled || status=$?
   in_dom0 "fsfreeze --unfreeze /disk"; [ $status = 0 ]'
+step "one busy CPU of two" 'machine pair pvh; pool vm set pair --vcpus 2; starts pair; spin pair
+  names pair one-cpu-busy; pool vm stop pair --force'
 step "a busy guest" 'spin slow; names slow cpus-busy'
 step "a cap" 'in_dom0 "xl sched-credit2 -d slow -c 20"; names slow cpu-cap; in_dom0 "xl sched-credit2 -d slow -c 0"'
 step "more busy guests than CPUs" 'for name in first second third; do machine $name pvh; starts $name; spin $name; done
   names slow server-busy'
+step "the wait opens one alert" 'until_true 900 "pool alert ls -o json | grep -q alert-cpus-wait"'
 
 echo "$failures failures, $SECONDS s"
 [ $failures = 0 ]
