@@ -9,7 +9,7 @@ struct MigrationTests {
     private static let beta = ServerID(2)
 
     /// A pool of `alpha`, which is this agent, and `beta`, which has a session and sends nothing.
-    private static func scene(_ more: [(PoolCommand, Principal)]) throws -> AgentScene {
+    private static func scene(format: Int = 1, _ more: [(PoolCommand, Principal)]) throws -> AgentScene {
         let founded = try AgentScene()
         let newcomer = NewServer(
             name: try #require(ServerName("beta")), peerAddress: "127.0.0.1:3", apiAddress: "127.0.0.1:4", roles: .all,
@@ -17,7 +17,8 @@ struct MigrationTests {
         let token = JoinToken(secret: try AgentScene.digest(6), roles: .all, lifetimeMilliseconds: 3_600_000)
         let join = JoinRequest(token: TokenID(3), secret: try AgentScene.digest(6), server: newcomer)
         let commands: [(PoolCommand, Principal)] =
-            [(.createToken(token), AgentScene.admin), (.join(join), .joiner(TokenID(3))), (hello(beta, 1), .server(beta))] + more
+            [(.createToken(token), AgentScene.admin), (.join(join), .joiner(TokenID(3))), (hello(beta, 1, format: format), .server(beta))]
+            + more
         var entries = Array(founded.disk.entries.prefix(2))
         for (position, (command, principal)) in commands.enumerated() {
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 2 + Int64(position)))
@@ -30,11 +31,11 @@ struct MigrationTests {
         return scene
     }
 
-    private static func hello(_ server: ServerID, _ session: UInt64) -> PoolCommand {
+    private static func hello(_ server: ServerID, _ session: UInt64, format: Int = 1) -> PoolCommand {
         .hello(
             ServerHello(
                 server: server, session: SessionNumber(session), boot: UniqueIdentifier(high: 30, low: 1),
-                run: UniqueIdentifier(high: 31, low: session), storage: UniqueIdentifier(high: 2, low: 3), formatVersion: 1,
+                run: UniqueIdentifier(high: 31, low: session), storage: UniqueIdentifier(high: 2, low: 3), formatVersion: format,
                 agentVersion: "test", facts: AgentScene.facts))
     }
 
@@ -186,17 +187,19 @@ struct MigrationTests {
     // MARK: The target
 
     /// A machine that runs on `beta` and migrates to this server. The agent has requested to receive its guest.
-    private static func receiving() throws -> (scene: AgentScene, operation: DomainOperationID) {
+    private static func receiving(format: Int = 1) throws -> (scene: AgentScene, operation: DomainOperationID) {
         let observed = PoolCommand.observed(
             machine, server: beta, session: SessionNumber(1), epoch: PlacementEpoch(1), .running)
         let definition = try AgentScene.definition()
         let preferring = MachineDefinition(
             name: definition.name, uuid: definition.uuid, configuration: definition.configuration, requirements: definition.requirements,
             preferredServers: [.numbered(beta)])
-        var scene = try scene([
-            (.createMachine(preferring), AgentScene.admin), (.startMachine(machine), AgentScene.admin), (observed, .server(beta)),
-            (.changeMachine(machine, MachineChange(preferredServers: [])), AgentScene.admin),
-        ])
+        var scene = try scene(
+            format: format,
+            [
+                (.createMachine(preferring), AgentScene.admin), (.startMachine(machine), AgentScene.admin), (observed, .server(beta)),
+                (.changeMachine(machine, MachineChange(preferredServers: [])), AgentScene.admin),
+            ])
         _ = try scene.submit(.migrateMachine(machine, MigrationRequest(target: ServerID(1))))
         let asked = try #require(scene.takeOperations().first)
         guard case .receiveDomain(let specification, let transfer) = asked.operation else { throw AgentScene.NoAnswer() }
@@ -215,6 +218,22 @@ struct MigrationTests {
         try scene.finish("unpause") { $0.domains = [$0.domain(Self.machine, .running, epoch: 2, number: 4)] }
         #expect(try scene.machine(Self.machine).status == .running)
         #expect(scene.core.state.servers[ServerID(1)]?.unmanagedDomains == [])
+    }
+
+    @Test("the task has the guest's pause up to its unpause, unless an agent of format 1 could not read that", arguments: [1, 2])
+    func reportsPause(format: Int) throws {
+        var (scene, operation) = try Self.receiving(format: format)
+        let task: TaskID = try #require(try scene.machine(Self.machine).task)
+        scene.domains = [scene.domain(Self.machine, .paused, epoch: 2, number: 4)]
+        scene.step(.guestReceived(operation, GuestPause(.milliseconds(200), slowedFor: .seconds(3), toPercent: 25)))
+        scene.step(.operationEnded(operation, .done))
+        scene.elapse(.milliseconds(70))
+
+        try scene.finish("unpause") { $0.domains = [$0.domain(Self.machine, .running, epoch: 2, number: 4)] }
+
+        let measured: Message = .guestArrived(server: "alpha", pauseMilliseconds: 270, slowedMilliseconds: 3_000, slowedToPercent: 25)
+        let expected: Message = format == 2 ? measured : Message.machineRunsThereNow(server: "alpha")
+        #expect(scene.core.state.formatVersion == format && scene.core.state.tasks[task]?.cause == expected)
     }
 
     @Test("a guest that arrives after its migration was given up never runs, and its domain is destroyed")

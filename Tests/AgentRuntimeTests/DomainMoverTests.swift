@@ -222,6 +222,23 @@ struct DomainMoverTests {
         #expect(others.stream.closings == [TransferFailure("There is no memory.")] && !others.stream.isFinished)
     }
 
+    @Test("a pause reaches only a receiver that can read it", arguments: [true, false])
+    func passesPause(announces: Bool) async throws {
+        let ways: FakeWays = FakeWays()
+        let pause: GuestPause = GuestPause(.milliseconds(240))
+        let (arrivals, arrival) = AsyncStream.makeStream(of: GuestPause.self)
+        let mover: DomainMover = DomainMover(hypervisor: MovingHypervisor(), transfers: ways, onArrival: { arrival.yield($0) })
+
+        MeteredTransfer(ways.stream, at: nil, announcesPause: announces) { _ in }.announce(pause)
+        ways.stream.endInput()
+        let result = await mover.perform(try Self.receiving(), progress: { _ in }, cancellation: AsyncStream { _ in })
+        arrival.finish()
+
+        var received: [GuestPause] = []
+        for await one in arrivals { received.append(one) }
+        #expect(result == .done && received == (announces ? [pause] : []))
+    }
+
     @Test("without a stream, the hypervisor is not called")
     func needsAWay() async throws {
         let (hypervisor, ways) = (MovingHypervisor(), FakeWays(failure: TransferFailure("Nobody answers.")))

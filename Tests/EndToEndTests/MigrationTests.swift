@@ -50,6 +50,34 @@ struct MigrationTests {
         let returned = try Self.machine("mover", pool)
         #expect(back.status == 0 && returned.server == home && returned.status == "Running", "\(back.output)\(back.errors)")
         try pool.scene.eventually("nothing to be left") { try Self.machine("mover", pool).leftoversOn == nil }
+        #expect(back.output.contains("The migration paused it for"), "\(back.output)")
+
+        try await limitsPause(of: "mover", from: home, pool)
+    }
+
+    /// A guest that rewrites its memory stays with a limit for the pause, and migrates without one.
+    private func limitsPause(of name: String, from home: String, _ pool: KilledPool) async throws {
+        let file = "\(pool.folder)/pool.json"
+        let host = SimulatedHypervisor(socketPath: "\(pool.directory(home))/simulated.sock")
+        defer { host.close() }
+        let domains = try await host.listDomains()
+        let domain: UInt32 = try #require(domains.first).domain
+        var load: SimulatedLoad = SimulatedLoad()
+        load.rewrittenMebibytes = 256
+        load.rewriteRate = 1_000_000
+        #expect(try await host.control(.load(domain: domain, load)) == nil)
+        for _ in 0..<2 { #expect(try await host.control(.inject(.send, .takes(.milliseconds(400)))) == nil) }
+
+        let unitless = try pool.scene.run("vm", "migrate", name, "--max-pause", "200", "--pool", file)
+        let limited = try pool.scene.run("vm", "migrate", name, "--max-pause", "200ms", "--pool", file)
+        #expect(unitless.status == 2 && limited.status == 1 && limited.errors.contains("the limit is 200 ms"), "\(unitless)\(limited)")
+        try pool.scene.eventually("the guest to run on at its source") {
+            let machine: MachineDocument = try Self.machine(name, pool)
+            return machine.status == "Running" && machine.server == home && machine.leftoversOn == nil
+        }
+
+        let free = try pool.scene.run("vm", "migrate", name, "--pool", file)
+        #expect(free.status == 0 && free.output.contains("its CPUs were slowed down"), "\(free)")
     }
 }
 

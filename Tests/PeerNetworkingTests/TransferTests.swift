@@ -87,6 +87,34 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
 }
 
 @Suite("The memory of domains between agents", .timeLimit(.minutes(2))) struct TransferTests {
+    @Test("the receiver continues the pause that the sender has announced")
+    func carriesPause() async throws {
+        try await Scene.with { scene in
+            let (near, far) = try await scene.way()
+            let before: GuestPause? = await far.announcedPause()
+
+            near.announce(GuestPause(.seconds(5), slowedFor: .seconds(9), toPercent: 7))
+            try await near.write([1])
+            _ = try await far.read()
+
+            let announced: GuestPause? = await far.announcedPause()
+            let pause: GuestPause = try #require(announced)
+            #expect(before == nil && pause.milliseconds >= 5_000 && pause.slowedMilliseconds == 9_000 && pause.slowedToPercent == 7)
+            near.close(nil)
+        }
+    }
+
+    @Test("the wait of an announcement counts as pause, but clocks that drift apart add at most a second and take nothing away")
+    func boundsDrift() {
+        let pauses: [Int] = [60_040, 59_000, 90_000].map { (arrival: Int) -> Int in
+            let announced: AnnouncedPause = AnnouncedPause(
+                GuestPause(.milliseconds(200)), sentAfter: .seconds(60), arrivedAfter: .milliseconds(arrival))
+            return announced.pause(at: .milliseconds(arrival + 100)).milliseconds
+        }
+
+        #expect(pauses == [340, 300, 1_300])
+    }
+
     @Test("all bytes arrive unchanged in pieces of any size, and the sender is done when the receiver has taken them")
     func carries() async throws {
         try await Scene.with { scene in

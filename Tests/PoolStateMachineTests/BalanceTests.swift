@@ -93,6 +93,30 @@ struct BalanceTests {
         #expect(plan(scene, after: .seconds(3_590)).moves.isEmpty && plan(scene, after: .seconds(3_600)).moves.count == 1)
     }
 
+    @Test("only a migration of the balance limits the pause by itself, and a machine rests after it has given up")
+    func limitsPause() throws {
+        var (scene, machines) = try pool(machines: 2, memory: 2_000)
+        scene.apply(.lockMachine(machines[0], isOn: true))
+        let outcome: CommandOutcome = scene.apply(plan(scene).command)
+        guard case .done(.task(let task)) = outcome else { throw SceneError(outcome: outcome) }
+        while scene.state.machines[machines[1]]?.migration == nil, let job = scene.state.maintenanceJobs.first {
+            try #require(scene.apply(.maintain(.advance(task, step: job.step, next: nil)), by: .master(one)) == .done(.none))
+        }
+        let migration: MachineMigration = try #require(scene.state.machines[machines[1]]?.migration)
+        let attempt: TaskID = try #require(scene.state.machines[machines[1]]?.task)
+
+        scene.observe(machines[1], .failed(attempt, cause: .foreign("The guest would have paused for too long.")))
+        scene.observe(machines[1], .running)
+        scene.apply(
+            .leftoverGone(machines[1], server: migration.target, session: migration.session, epoch: migration.epoch),
+            by: .server(migration.target))
+
+        #expect(migration.pauseLimit == .automatic && scene.state.machines[machines[1]]?.placement?.server == one)
+        #expect(plan(scene, after: .seconds(3_590)).moves.isEmpty && plan(scene, after: .seconds(3_600)).moves.count == 1)
+        scene.apply(.migrateMachine(machines[1], MigrationRequest(target: two)))
+        #expect(try #require(scene.state.machines[machines[1]]?.migration).pauseLimit == nil)
+    }
+
     @Test("the pool migrates one machine at a time, and its plans come to an end")
     func converges() throws {
         var (scene, machines) = try pool(machines: 15)

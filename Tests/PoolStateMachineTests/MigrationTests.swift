@@ -1,4 +1,5 @@
 import Placement
+import PoolMessages
 import PoolModel
 import PoolStateMachine
 import Testing
@@ -68,6 +69,33 @@ struct MigrationTests {
         #expect(pool.scene.state.inconsistency == nil)
         let event = pool.scene.state.events.events.first { $0.kind == PoolEventKind.machineMigrated.rawValue }
         #expect(event?.principal == PoolScene.root, "the event names the account that asked, not the server that reported")
+    }
+
+    @Test("the pause is in the task and in the machine's cause")
+    func showsPause() throws {
+        var pool = try Moving()
+        pool.report(.received)
+
+        pool.scene.observe(pool.id, .arrived(GuestPause(.milliseconds(240))))
+
+        let cause: Message = .guestArrived(server: "gamma", pauseMilliseconds: 240, slowedMilliseconds: 0, slowedToPercent: 100)
+        let machine: VirtualMachine = try pool.machine
+        #expect(pool.ended(pool.task) == .done && pool.scene.state.tasks[pool.task]?.cause == cause)
+        #expect(machine.status == .running && machine.cause == cause)
+        #expect(cause.words == "The guest runs on server gamma now. The migration paused it for 240 ms.")
+    }
+
+    @Test("a limit for the pause must be in its range, and needs a live migration and format 2")
+    func reviewsPauseLimit() throws {
+        var pool = try Moving(isBegun: false)
+        var wish: MigrationRequest = MigrationRequest(target: PoolScene.three)
+
+        wish.pauseLimit = .requested(milliseconds: 99)
+        expectRefused(pool.scene.apply(.migrateMachine(pool.id, wish)), .invalidValue)
+        wish.pauseLimit = .requested(milliseconds: 100)
+        expectRefused(pool.scene.apply(.migrateMachine(pool.id, wish)), .machineStateForbids)
+
+        #expect(PoolCommand.migrateMachine(pool.id, wish).minimumFormat == 2)
     }
 
     @Test("the first committed end counts, and a later report is refused")

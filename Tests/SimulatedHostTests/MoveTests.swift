@@ -61,6 +61,21 @@ extension Scene {
         return Scene(durations: durations)
     }
 
+    /// Begins to send a guest that rewrites all its memory twice while the network copies it once, in 10 s.
+    fileprivate mutating func sendBusyGuest(limit: PauseLimit?) throws -> (domain: UInt32, id: DomainOperationID) {
+        model.durations.sendGibibyte = SimulatedSpan(.seconds(10))
+        let domain: UInt32 = try runningDomain(7)
+        var load: SimulatedLoad = SimulatedLoad()
+        load.rewrittenMebibytes = 1_024
+        load.rewriteRate = 205
+        _ = model.control(.load(domain: domain, load), now: now)
+        var transfer: DomainTransfer = try Self.transfer()
+        transfer.pauseLimit = limit
+        return (domain, begin(.sendDomain(domain: domain, transfer)))
+    }
+
+    fileprivate var caps: [Int?] { model.usage(at: now).map(\.cap) }
+
     fileprivate mutating func cancel(_ id: DomainOperationID) -> [SimulatedHostChange] {
         model.cancel(id, now: now)
         return elapse(0)
@@ -103,6 +118,36 @@ private let cancelled = DomainOperationResult.failed(cause: "The migration was c
             scene.perform(.suspend(domain: domain, to: SavedStateLocation(root: nil, pool: Scene.pool, stem: "m", epoch: .none))) != .done)
         #expect(scene.state(of: domain) == .suspended)
         #expect(scene.perform(.unsuspend(domain: domain)) == .done && scene.state(of: domain) == .running)
+    }
+
+    @Test("a guest that rewrites its memory is slowed down, and pauses for a tenth of the time that Xen alone would need")
+    func slowsBusyGuest() throws {
+        var scene = Scene.moving
+        let domain: UInt32 = try scene.sendBusyGuest(limit: nil).domain
+
+        _ = scene.elapse(11_000)
+        let during: [Int?] = scene.caps
+        let rest: [SimulatedHostChange] = scene.elapse(60_000)
+
+        let pause: GuestPause = try required(rest.travelling.first?.pause)
+        #expect(during == [10] && scene.caps == [nil] && scene.state(of: domain) == .suspended && rest.results == [.done])
+        #expect((1..<1_000).contains(pause.milliseconds) && pause.slowedMilliseconds >= 10_000 && pause.slowedToPercent <= 10)
+    }
+
+    @Test(
+        "a guest is never paused, and has its own cap again, after its migration has given up or was cancelled", arguments: [true, false])
+    func releasesBusyGuest(isCancelled: Bool) throws {
+        var scene = Scene.moving
+        let (domain, id) = try scene.sendBusyGuest(limit: .automatic)
+
+        _ = scene.elapse(11_000)
+        let during: [Int?] = scene.caps
+        let cancellation: [SimulatedHostChange] = isCancelled ? scene.cancel(id) : []
+        let rest: [SimulatedHostChange] = cancellation + scene.elapse(60_000)
+
+        let givenUp: DomainOperationResult = .failed(cause: TransferFailure.longPause(.seconds(10), limit: .automatic).cause)
+        #expect(during == [50] && scene.caps == [nil] && scene.state(of: domain) == .running)
+        #expect(rest.kinds.isEmpty && rest.results == [isCancelled ? cancelled : givenUp])
     }
 
     @Test("without live migration, the domain is suspended at once")

@@ -144,10 +144,10 @@ package struct OperationLimits: Hashable, Sendable {
         switch operation {
         case .suspend: dumpTimeout(of: memory)
         case .sendDomain(_, let transfer), .receiveDomain(_, let transfer):
-            // A guest that writes a lot is sent more than once, and the other server may begin late.
+            // A guest that writes a lot is sent up to six times, and the other server may begin late.
             // A disk gets a second for each MiB. A broken connection ends the transfer much earlier.
             operationTimeout + dumpTimeout(of: memory) * 4 + .seconds(transfer.diskSize.count)
-                + .seconds(transfer.bandwidth.map { transfer.memory.count * 2 / $0 } ?? 0)
+                + .seconds(transfer.bandwidth.map { transfer.memory.count * 6 / $0 } ?? 0)
         case .createPaused(let specification): specification.savedState == nil ? operationTimeout : dumpTimeout(of: memory)
         default: operationTimeout
         }

@@ -23,6 +23,7 @@ servers="1 2"
 export MEMORY=${MEMORY:-1920} DOM0_MEMORY=${DOM0_MEMORY:-512}
 . "$(dirname "$0")/agent-steps.sh"
 . ./costs.sh
+. ./beside-xl.sh
 
 # The guests have the least weight. Otherwise the boot of a guest would count for the tool that still works beside it.
 settings='cpu_weight = 1
@@ -53,18 +54,9 @@ with_ovm() {
   note "$1" ovm "$from" "$EPOCHREALTIME"
   echo "$1, ovm: $(counted "$before"), $(programs)" >> "$work/costs"
 }
-agents() { for id in $servers; do in_dom0 "-$id" "kill -$1 $(agent "$id")"; done; }
-thaw() {
-  agents CONT
-  # The write needs a master, and both servers.
-  until_true $PATIENCE "pool vm tag set guest thawed $SECONDS && reachable 1 && reachable 2"
-  # All timers of the agents have run out meanwhile. That work belongs to no operation.
-  sleep 10
-}
 # boots NAME: waits until a new guest counts on server 1.
 boots() { in_dom0 -1 "until_true $PATIENCE counts $1"; }
 forget_console() { in_dom0 -1 "rm -f /var/log/xen/console/guest-$1*.log"; }
-send() { echo "xl migrate -s '' own 'socat -t60 -b262144 - OPENSSL:10.77.0.$1:8003,verify=0'"; }
 migrates() { [ "$round" -le "${MIGRATIONS:-1}" ]; }
 
 turn_of_xl() {
@@ -129,14 +121,7 @@ needs "a pool is created" 'found; start_agent 1; joins 2'
 pool_file
 needs "the machines are defined" 'define guest own; for name in $crowd; do define $name own-$name; done
   ./copy-in.sh 1 "$work"/own*.cfg /disk; pool pool set --cpu-overcommit 16'
-needs "xl can migrate over TLS" 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=lab \
-    -keyout "$work/xl.pem" -out "$work/xl.crt"
-  cat "$work/xl.crt" >> "$work/xl.pem"
-  for id in $servers; do
-    ./copy-in.sh $id "$work/xl.pem" /disk
-    listen=OPENSSL-LISTEN:8003,fork,reuseaddr,verify=0,cert=/disk/xl.pem
-    in_dom0 -$id "setsid socat -t60 -b262144 $listen \"EXEC:xl migrate-receive\" >/var/log/xen/tls.log 2>&1 &"
-  done; echo ready'
+needs "xl can migrate over TLS" receive_with_xl
 # The emulator translates each piece of code at its first use, and Domain-0 reads the kernel once.
 needs "both tools warm up" 'with_xl warm 1 "xl create -q /disk/own.cfg; xl destroy own"
   with_ovm warm start guest; pool vm stop guest --force'
