@@ -167,7 +167,7 @@ let services: [Target] = [
         "AgentRuntime", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "WireFormat", "EventLoops",
-            "OpenSSLTransport", "Leases",
+            "OpenSSLTransport", "Leases", "VMConfigFile",
             "ConsoleStreams", "Logging", "NIOCore", "NIOPosix", "CoreMetrics",
         ]),
     module(

@@ -21,8 +21,10 @@ struct AuthorTests {
         case .lock: .lockMachine(pool.till, isOn: isOn)
         case .preferredServers: .changeMachine(pool.till, MachineChange(preferredServers: isOn ? [.numbered(PoolScene.one)] : []))
         case .protection: .changeMachine(pool.till, MachineChange(protection: isOn ? .off : .auto))
-        case .cap:
-            .changeMachine(pool.till, MachineChange(configuration: try text(isOn ? Self.capped : Self.plain, of: pool.till, pool.scene)))
+        case .cap, .weight, .diskOperations, .diskRate, .interfaceRate:
+            .changeMachine(
+                pool.till,
+                MachineChange(configuration: try text(Self.plain + (isOn ? "\(setting.rawValue) = 50\n" : ""), of: pool.till, pool.scene)))
         }
     }
 
@@ -131,7 +133,7 @@ struct AuthorTests {
         try pool.scene.stop(pool.till, force: true)
         pool.scene.observe(pool.till, .stopped(.requested, cause: .empty))
 
-        #expect(ProcessorCap.of(try #require(pool.scene.state.machines[pool.till]).configuration) == 50)
+        #expect(try #require(pool.scene.state.machines[pool.till]).limits[.cap] == 50)
         expectRefused(pool.scene.apply(try request(.cap, isOn: false, pool), by: pool.sara), .notAllowed)
     }
 
@@ -150,11 +152,11 @@ struct AuthorTests {
         pool.scene.observe(pool.till, .stopped(.requested, cause: .empty))
 
         let till = try #require(pool.scene.state.machines[pool.till])
-        #expect(ProcessorCap.of(till.configuration) == 50 && till.nextStart != nil)
+        #expect(till.limits[.cap] == 50 && till.nextStart != nil)
         #expect(pool.scene.state.inconsistency == nil)
     }
 
-    @Test("a user deletes no machine that has a manager's value", arguments: [GuardedSetting.preferredServers, .cap, .protection])
+    @Test("a user deletes no machine that has a manager's value", arguments: GuardedSetting.allCases.filter { $0 != .lock })
     func guardsDeletion(setting: GuardedSetting) throws {
         var pool = try TwoGroups()
         pool.scene.apply(try request(setting, isOn: true, pool))

@@ -65,10 +65,11 @@ struct PortRules {
     static func drop(_ forgery: Forgery) -> String { "counter name \"\(forgery.rawValue)\" drop" }
     private func chain(_ name: String, _ rules: [String]) -> [String] { ["chain \(name) {"] + rules.map { " " + $0 } + ["}"] }
 
-    /// A base chain. The cable and the VLANs come before its other rules.
+    /// A base chain. The cable, the limit and the VLANs come before its other rules.
     private func base(isOutgoing: Bool, _ rules: [String]) -> [String] {
         var first = ["type filter hook \(isOutgoing ? "ingress" : "egress") device \"\(device)\" priority 0; policy drop;"]
         if filter.isUnplugged { first.append("meta length >= 0 drop") }
+        if let rate: Int = filter.megabitsPerSecond { first.append("limit rate over \(rate * 125_000) bytes/second drop") }
         if tag != nil, !isOutgoing { first.append("meta mark set \(Self.vlanMark)") }
         if !filter.vlans.isEmpty {
             let tags = filter.vlans.keys.sorted().map { String($0) }.joined(separator: ", ")

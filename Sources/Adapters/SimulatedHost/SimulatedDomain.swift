@@ -33,6 +33,7 @@ struct SimulatedDomain: Hashable, Sendable {
     /// Whether the state has changed to `running` or from it.
     var hasRun: Bool = false
     var planted: PlantedLoad?
+    var limits: SimulatedLimits = SimulatedLimits()
 
     var ownership: DomainOwnership? { specification?.ownership }
     var identity: SimulatedDomainIdentity { SimulatedDomainIdentity(number: number, name: name, uuid: uuid, ownership: ownership) }

@@ -35,6 +35,10 @@ package enum SimulatedHostControl: Hashable, Sendable, Codable {
     case load(domain: UInt32, SimulatedLoad)
     /// Sets the used part of the CPUs and of the memory of Domain-0.
     case loadDomain0(processorPercent: Int, memoryPercent: Int)
+    /// Sets the cap of a domain, in hundredths of one CPU. Nil removes it.
+    case cap(domain: UInt32, Int?)
+    /// Replaces the limits of the disks of all domains.
+    case limitDisks([SimulatedDiskLimit])
 }
 
 /// The way a guest ends by itself. It corresponds to `DomainEnd` and is used by tools.

@@ -34,14 +34,32 @@ extension SimulatedHostModel {
         case .loadDomain0(let processors, let memory):
             guard (0...100).contains(processors), (0...100).contains(memory) else { throw .badLoad }
             domain0.load(processorPercent: processors, memoryPercent: memory, at: now)
+        case .cap(let number, let cap):
+            guard LimitKind.cap.range.contains(cap ?? 1) else { throw .badLoad }
+            var limits: SimulatedLimits = try living(number).limits
+            limits.cap = cap
+            try limit(number, to: limits, at: now)
+        case .limitDisks(let wanted):
+            guard wanted.allSatisfy(\.isPossible) else { throw .badLoad }
+            for number in domains.keys.sorted() {
+                var limits: SimulatedLimits = domains[number]?.limits ?? SimulatedLimits()
+                limits.disks = wanted.first { $0.domain == number }
+                try limit(number, to: limits, at: now)
+            }
         }
+    }
+
+    private mutating func limit(_ number: UInt32, to limits: SimulatedLimits, at now: MonotonicInstant) throws(SimulatedRefusal) {
+        guard let domain: SimulatedDomain = domains[number], domain.limits != limits else { return }
+        domains[number]?.limits = limits
+        if let planted: PlantedLoad = domain.planted { try plant(planted.load, in: number, at: now) }
     }
 
     private mutating func plant(_ load: SimulatedLoad, in number: UInt32, at now: MonotonicInstant) throws(SimulatedRefusal) {
         guard load.isPossible else { throw .badLoad }
-        let former: PlantedLoad? = try living(number).planted
+        let domain: SimulatedDomain = try living(number)
         let time: Duration = runs[number]?.lengthHere(at: now) ?? .zero
-        domains[number]?.planted = PlantedLoad(load: load, since: time, former: former?.sums(at: time))
+        domains[number]?.planted = PlantedLoad(load: load, limits: domain.limits, since: time, former: domain.planted?.sums(at: time))
     }
 
     private func requireBounded(_ fault: SimulatedFault) throws(SimulatedRefusal) {

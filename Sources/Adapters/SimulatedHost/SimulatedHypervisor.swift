@@ -3,6 +3,7 @@ package import AgentPorts
 package import NIOCore
 import NIOPosix
 package import PoolModel
+import Synchronization
 
 /// The agent's connection to a served host. It connects on the first request, and again after a connection has broken.
 package final class SimulatedHypervisor: HypervisorPort, Domain0Port {
@@ -11,6 +12,8 @@ package final class SimulatedHypervisor: HypervisorPort, Domain0Port {
     private let link: NIOLoopBoundBox<HypervisorLink>
     /// The timeout for queries.
     let timeout: Duration
+    /// Whether a domain of the host may have a limit. Nil until that is known.
+    let mayHaveLimits: Mutex<Bool?> = Mutex(nil)
 
     /// Creates a client without connecting it.
     ///

@@ -52,11 +52,12 @@ package struct SimulatedLoad: Hashable, Sendable, Codable {
 /// The planted load of a domain. Its counters keep the amounts of earlier loads.
 struct PlantedLoad: Hashable, Sendable {
     let load: SimulatedLoad
+    let limits: SimulatedLimits
     /// The running time of the domain when the load began.
     let since: Duration
     let former: SimulatedLoad?
 
-    func sums(at runningTime: Duration) -> SimulatedLoad { load.sums(after: runningTime - since, addedTo: former) }
+    func sums(at runningTime: Duration) -> SimulatedLoad { limits.applied(to: load).sums(after: runningTime - since, addedTo: former) }
 }
 
 /// The Domain-0 of a simulated host. It is also the document of the protocol.

@@ -81,6 +81,9 @@ struct UsageDocument: Codable, Sendable {
     var planted: SimulatedLoad?
     /// The cap with which a migration slows the guest down.
     var slowedCap: Int?
+    var cap: Int?
+    /// True if the domain has a cap or a limit of its disks.
+    var isLimited: Bool?
 
     /// Returns the resource usage.
     ///
@@ -131,7 +134,7 @@ struct UsageDocument: Codable, Sendable {
             usage.timesOfProcessors[0] += ofFirst
         }
         usage.waitTime = usual / 50 + .seconds(min(planted?.waiting ?? 0, 1e9))
-        usage.cap = slowedCap ?? planted?.cap
+        usage.cap = slowedCap ?? planted?.cap ?? cap
         let usedPercent: Int = planted?.memoryPercent ?? 30 + Int(owner.machine.number % 5) * 10
         usage.guestMemory = MemoryUse(totalKibibytes: memory * 1_024, availableKibibytes: memory * 1_024 * (100 - usedPercent) / 100)
         return usage
@@ -178,7 +181,8 @@ extension SimulatedHostModel {
                 virtualCPUs: max(0, min(requirements.virtualCPUs, 65_536)),
                 disks: names?.count ?? min(requirements.diskPaths.count, DomainUsage.mostDevices),
                 interfaces: min(requirements.interfaces.count, DomainUsage.mostDevices), varies: capacity.variesLoad,
-                names: names, planted: domain.planted?.sums(at: time), slowedCap: slowedCap(of: number, at: now))
+                names: names, planted: domain.planted?.sums(at: time), slowedCap: slowedCap(of: number, at: now), cap: domain.limits.cap,
+                isLimited: domain.limits == SimulatedLimits() ? nil : true)
         }
     }
 

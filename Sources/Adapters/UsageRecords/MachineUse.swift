@@ -22,6 +22,8 @@ package struct MachineUse: Hashable, Sendable {
     package let guestMemory: Double?
     /// The part of the time in which the busiest virtual CPU of each step ran. Nil if the domain has only one.
     package internal(set) var busiestProcessor: Double?
+    /// The bytes per second of the busiest interface, in its busier direction.
+    package internal(set) var busiestInterface: Double?
 }
 
 extension MachineUse {
@@ -49,6 +51,7 @@ extension MachineUse {
                 strain: strain),
             disks: disks, packets: counters.ofInterfaces(\.receivedPackets).map { $0 + (counters.ofInterfaces(\.sentPackets) ?? 0) },
             cap: domain.cap, guestMemory: domain.guestMemory?.share, busiestProcessor: counters.busiestProcessor)
+        busiestInterface = (counters.ofEachInterface(\.receivedBytes) + counters.ofEachInterface(\.sentBytes)).max()
     }
 
     /// The average of this step and earlier ones.
@@ -58,6 +61,7 @@ extension MachineUse {
         mean.level = UsageMean(of: all.map(\.level)).level
         mean.packets = Self.average(of: all.compactMap(\.packets))
         mean.busiestProcessor = Self.average(of: all.compactMap(\.busiestProcessor))
+        mean.busiestInterface = Self.average(of: all.compactMap(\.busiestInterface))
         for place in disks.indices {
             let same: [Disk] = all.flatMap(\.disks).filter { $0.name == disks[place].name }
             let level: UsageLevel = UsageMean(of: same.map(\.level)).level
@@ -97,10 +101,14 @@ private struct CounterChange {
 
     /// The sum of the known rates.
     func ofInterfaces(_ counter: (InterfaceUsage) -> UInt64?) -> Double? {
-        let rates: [Double] = domain.interfaces.compactMap { interface in
+        let rates: [Double] = ofEachInterface(counter)
+        return rates.isEmpty ? nil : rates.reduce(0, +)
+    }
+
+    func ofEachInterface(_ counter: (InterfaceUsage) -> UInt64?) -> [Double] {
+        domain.interfaces.compactMap { interface in
             rate { usage in usage.interfaces.first { $0.name == interface.name }.flatMap(counter) }
         }
-        return rates.isEmpty ? nil : rates.reduce(0, +)
     }
 
     func disk(named name: String) -> MachineUse.Disk {

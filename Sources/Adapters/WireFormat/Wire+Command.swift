@@ -290,6 +290,7 @@ extension WireChangeMachine {
         removedRules = change.removedRules.map { WireField.text($0) }
         isForced = change.isForced
         renewsGenerationID = change.renewsGenerationID
+        limits = change.limits.map(\.rawValue)
         if let wish = change.protection { protection = wish.rawValue }
         if let isOn = change.autostart.isOn { autostart = isOn }
         if let order = change.autostart.order { startOrder = Int64(order) }
@@ -317,6 +318,7 @@ extension WireChangeMachine {
             configuration: hasConfiguration ? try configuration.model() : nil,
             protection: hasProtection ? try WireField.choice(protection, "change.protection") as ProtectionWish : nil)
         change.renewsGenerationID = renewsGenerationID
+        for key in limits { change.limits.append(try WireField.choice(key, "change.limits")) }
         switch nextStart {
         case .savedConfiguration(let saved): change.nextStart = .save(try saved.model())
         case .savedWithDevices(let saved): change.nextStart = .saveWithDevices(try saved.model())
@@ -352,6 +354,7 @@ extension WireObserved {
         case .startOverdue: startOverdue = true
         case .arrived(let pause): arrived = WireGuestPause(pause)
         case .resized: resized = true
+        case .limited(let fault): limitFault = WireMessage(fault)
         case .deviceChanged(let task): deviceChanged = task.number
         case .failed(let task, let cause): failed = WireOfTask(task, cause)
         case .waiting(let task, let cause): waiting = WireOfTask(task, cause)
@@ -372,6 +375,7 @@ extension WireObserved {
         case .startOverdue: return .startOverdue
         case .arrived(let pause): return .arrived(try pause.model())
         case .resized: return .resized
+        case .limitFault(let fault): return .limited(fault: try fault.model())
         case .deviceChanged(let task): return .deviceChanged(TaskID(task))
         case .failed(let failed): return .failed(TaskID(failed.task), cause: try failed.cause.model())
         case .waiting(let waiting): return .waiting(TaskID(waiting.task), cause: try waiting.cause.model())

@@ -139,6 +139,7 @@ extension WireMachinePlacement {
         session = placement.session.number
         isConfirmed = placement.isConfirmed
         isFrozen = placement.isFrozen
+        if !placement.limitFault.isEmpty { limitFault = WireMessage(placement.limitFault) }
         if let known = placement.processor { processor = WireGuestProcessor(known) }
         switch placement.protection {
         case .off: break
@@ -173,6 +174,7 @@ extension WireMachinePlacement {
             domain: try domainModel(), order: hasOrder ? try order.model() : nil)
         placement.isConfirmed = isConfirmed
         placement.isFrozen = isFrozen
+        if hasLimitFault { placement.limitFault = try limitFault.model() }
         if hasProcessor { placement.processor = try processor.model() }
         switch protection {
         case .protectionWantedSince(let index)?: placement.protection = .wanted(since: LogIndex(index))

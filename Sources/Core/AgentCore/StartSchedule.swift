@@ -218,7 +218,7 @@ extension PoolCommand {
         switch self {
         case .machine(_, .start), .machine(_, .putTag), .machine(_, .deleteTag), .machine(_, .openConsole): false
         case .observed(_, _, _, _, .running), .observed(_, _, _, _, .waiting), .createToken, .createAccount, .account, .createGroup: false
-        case .observed(_, _, _, _, .arrived): false
+        case .observed(_, _, _, _, .arrived), .observed(_, _, _, _, .limited): false
         default: true
         }
     }

@@ -21,6 +21,8 @@ package enum MachineObservation: Hashable, Sendable {
     case startOverdue
     /// Memory and virtual CPUs match the requirements.
     case resized
+    /// The server has applied the machine's limits. `fault` names those that are not in force, and is empty if all are.
+    case limited(fault: Message)
     /// The device change of this task is done.
     case deviceChanged(TaskID)
     /// The operation of this task failed and changed nothing. `cause` is a sentence.

@@ -37,6 +37,8 @@ package struct MachinePlacement: Hashable, Sendable {
     /// Whether the domain is paused under a lease although nobody has asked for that. Its holder has probably frozen it. With the
     /// phase `running`, the holder itself has reported the freeze.
     package var isFrozen = false
+    /// The reason why limits of the machine are not in force, as its server has reported it. Empty without one.
+    package var limitFault: Message = .empty
 
     package init(server: ServerID, epoch: PlacementEpoch, session: SessionNumber, domain: DomainPhase, order: PendingOperation? = nil) {
         self.server = server

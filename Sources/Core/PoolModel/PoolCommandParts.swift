@@ -237,6 +237,8 @@ package struct MachineChange: Hashable, Sendable {
     package var configuration: ConfigurationChange?
     package let protection: ProtectionWish?
     package var nextStart: NextStartRequest?
+    /// The limits that the requester has chosen, also if they keep their values. `configuration` has the values.
+    package var limits: [LimitKind] = []
 
     package init(
         name: VirtualMachineName? = nil, memory: Mebibytes? = nil, virtualCPUs: Int? = nil, preferredServers: [MemberReference]? = nil,

@@ -148,6 +148,8 @@ extension PoolCommand {
         case .repository(_, .limitCopies): 2
         case .machine(_, .migrate(let wish)) where wish.pauseLimit != nil: 2
         case .observed(_, _, _, _, .arrived): 2
+        case .machine(_, .change(let change)) where !change.limits.isEmpty: 2
+        case .observed(_, _, _, _, .limited): 2
         case .addRepository(let definition): definition.source?.minimumFormat ?? 1
         case .repository(_, .source(let source)): source.minimumFormat
         case .backup(.putTarget(let target, _)): target.access.source?.minimumFormat ?? 1

@@ -8,9 +8,24 @@ package enum Author: String, Hashable, Sendable, CaseIterable {
 package enum GuardedSetting: String, Hashable, Sendable, CaseIterable, MessageArgument {
     case lock
     case preferredServers = "preferred-servers"
-    /// `cap` in the vm.cfg that the machine gets at its next start.
     case cap
+    case weight = "cpu_weight"
+    case diskOperations = "disk_iops"
+    case diskRate = "disk_mib_per_second"
+    case interfaceRate = "vif_mbit_per_second"
     case protection
+
+    /// The limit in the vm.cfg that the machine gets at its next start.
+    package init(_ limit: LimitKind) {
+        self =
+            switch limit {
+            case .cap: .cap
+            case .weight: .weight
+            case .diskOperations: .diskOperations
+            case .diskRate: .diskRate
+            case .interfaceRate: .interfaceRate
+            }
+    }
 }
 
 /// The authors of those values of a machine for which they matter. A default value has no author, and neither has one from data format 1.
@@ -21,6 +36,10 @@ package struct SettingAuthors: Hashable, Sendable {
     private var lock: Author?
     private var preferredServers: Author?
     private var cap: Author?
+    private var weight: Author?
+    private var diskOperations: Author?
+    private var diskRate: Author?
+    private var interfaceRate: Author?
     private var protection: Author?
     package var pause: Author?
     /// The tags by which a hard rule selects the machine, a manager's tags of a backup plan, and a user's tags that leave a disk out.
@@ -40,6 +59,10 @@ package struct SettingAuthors: Hashable, Sendable {
             case .lock: lock
             case .preferredServers: preferredServers
             case .cap: cap
+            case .weight: weight
+            case .diskOperations: diskOperations
+            case .diskRate: diskRate
+            case .interfaceRate: interfaceRate
             case .protection: protection
             }
         }
@@ -48,12 +71,16 @@ package struct SettingAuthors: Hashable, Sendable {
             case .lock: lock = newValue
             case .preferredServers: preferredServers = newValue
             case .cap: cap = newValue
+            case .weight: weight = newValue
+            case .diskOperations: diskOperations = newValue
+            case .diskRate: diskRate = newValue
+            case .interfaceRate: interfaceRate = newValue
             case .protection: protection = newValue
             }
         }
     }
 
-    /// The values of one author, in a fixed order: `lock`, `preferred-servers`, `cap`, `protection`, `pause` and `tag:KEY`.
+    /// The values of one author, in a fixed order: `lock`, `preferred-servers`, the limits, `protection`, `pause` and `tag:KEY`.
     package func words(of author: Author) -> [String] {
         let settings: [String] = GuardedSetting.allCases.filter { self[$0] == author }.map(\.rawValue)
         let keys: [TagKey] = tags.filter { $0.value == author }.keys.sorted()

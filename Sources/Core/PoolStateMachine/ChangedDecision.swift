@@ -15,6 +15,9 @@ struct ChangedDecision: Sendable {
     /// The pool records who has set a rule, or a machine's lock, preferred servers and similar values. A user cannot undo a manager's.
     static let settingsHaveAuthors: ChangedDecision = ChangedDecision(format: 2)
 
+    /// Servers apply the limits of running machines, and report those that are not in force. An agent of format 1 does neither.
+    static let serversApplyLimits: ChangedDecision = ChangedDecision(format: 2)
+
     /// The task of a backup names the files in CD drives that the backup lacks. An agent of format 1 has no words for that message.
     static let backupNamesMedia: ChangedDecision = ChangedDecision(format: 2)
 
@@ -137,7 +140,7 @@ struct ChangedDecision: Sendable {
         .lengthIsExactInLVM, .restartNeedsNoProtection, .startAvoidsFaultyStorage, .repositoriesHaveMarks, .moveRemovesDevices,
         .alertTellsFateOfMachines, .refusalNamesObstaclesFirst, .slotsLeaveLostStorage, .snapshotKeepsGuestWanted, .restartEndsCopies,
         .placementCountsOverhead, .typeLimitsProcessors, .rebootNeedsWholeMirrors, .migrationsWatchPause,
-        .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors, .backupNamesMedia,
+        .rulesHaveScopes, .sharesFollowMachines, .settingsHaveAuthors, .serversApplyLimits, .backupNamesMedia,
         .restartEjectsLostMedium, .shutdownEndsGuests, .preferredServersAreFollowed, .votesHaveEvents, .rebootEndsIdleGuests,
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,
         .userPathsAvoidStorage, .fileOfGroupIsPrivate, .connectionsReportEncryption, .poolWatchesLoad,

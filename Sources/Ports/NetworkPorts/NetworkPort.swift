@@ -89,6 +89,8 @@ package struct PortFilter: Hashable, Sendable {
     package var lease: DHCPLease?
     /// Without a rule, all ports are open. The rules may overlap.
     package var firewall: [FirewallRule] = []
+    /// The limit for each direction, with the frames of all its VLANs.
+    package var megabitsPerSecond: Int?
 
     package init(address: UInt64, bridge: String) {
         self.address = address

@@ -6,7 +6,7 @@ package enum Catalogue {
     package static let texts: [String: String] = Dictionary(
         uniqueKeysWithValues: [
             CapacityWords.all, CredentialWords.all, DiskMoveWords.all,
-            BackupWords.all, LoadWords.all,
+            BackupWords.all, LoadWords.all, LimitWords.all,
             ExportWords.all, PassthroughWords.all, OldCopyWords.all, SecretWords.all, StorageAccessWords.all,
             AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MaintenanceWords.all, MigrationWords.all,
             AuthorWords.all, PlacementWords.all, PoolWords.all,

@@ -10,7 +10,7 @@ struct Bottlenecks {
 
     /// The likeliest cause comes first.
     var all: [BottleneckDocument] {
-        let found: [BottleneckDocument?] = [processors, disk, domain0, memory, network]
+        let found: [BottleneckDocument?] = [processors, disk, domain0, memory, network] + machine.reachedLimits
         return Cause.allCases.flatMap { cause in found.compactMap { $0?.cause == cause.rawValue ? $0 : nil } }
     }
 
@@ -26,7 +26,7 @@ struct Bottlenecks {
         if let cap: Int = machine.cap, cap / 100 < machine.virtualCPUs, running >= 0.9 * Double(cap) / 100 {
             return finding(
                 .processorCap, "Its CPU cap holds it back.", "It uses \(percent(running)) of one CPU, and its cap is \(cap) %.",
-                remedy: "Raise or remove `cap` in its vm.cfg.")
+                remedy: "Raise or remove its CPU cap.")
         }
         // A few samples of an idle machine must not look like a long wait.
         if waiting >= 0.1, waiting >= 0.2 * (waiting + running) { return waitingProcessors(waiting / (waiting + running)) }
@@ -67,7 +67,8 @@ struct Bottlenecks {
                 remedy: "Check the connection of server \(machine.server) to \(storage(of: stalled)).")
         }
         guard let slowest: RecentDiskDocument = machine.slowestDisk else { return nil }
-        let wait: String = "Its disk \(slowest.name) waits \(whole(slowest.latencyMs ?? 0)) ms for each request."
+        let limit: String = machine.limitsDisks ? " That includes the wait under its limit." : ""
+        let wait: String = "Its disk \(slowest.name) waits \(whole(slowest.latencyMs ?? 0)) ms for each request.\(limit)"
         if let repository: RecentRepositoryDocument = repositories.first(where: { $0.name == slowest.repository }),
             let neighbour: BottleneckDocument = neighbour(in: repository, wait)
         {
@@ -161,7 +162,8 @@ struct Bottlenecks {
 
 extension RecentDiskDocument {
     /// A few slow requests of an idle disk slow nothing down, so the disk must also have a request for a tenth of the time.
-    var isSlow: Bool { latencyMs ?? 0 >= 20 && waitingRequests ?? 0 >= 0.1 }
+    /// The wait under a limit says nothing about the storage.
+    var isSlow: Bool { isAtLimit != true && latencyMs ?? 0 >= 20 && waitingRequests ?? 0 >= 0.1 }
 }
 
 extension RecentMachineDocument {

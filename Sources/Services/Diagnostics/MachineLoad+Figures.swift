@@ -24,7 +24,7 @@ extension MachineLoad {
         }
         guard machine.disks.isEmpty || machine.disks.contains(where: { $0.waitingRequests != nil }) else { return }
         let stalled: RecentDiskDocument? = machine.disks.first(where: \.isStalled)
-        let slow: RecentDiskDocument? = has(.storageSlow) ? machine.slowestDisk : nil
+        let slow: RecentDiskDocument? = has(.storageSlow) && !machine.limitsDisks ? machine.slowestDisk : nil
         let waiting: RecentDiskDocument? = stalled ?? slow.flatMap { ($0.latencyMs ?? 0) >= Self.alarmingMilliseconds ? $0 : nil }
         waitsForStorage = waiting != nil
         slowRepository = waiting?.repository.flatMap { repositories[$0] }

@@ -62,6 +62,9 @@ extension RecentMachineDocument {
         guestMemory = use.guestMemory?.brief
         packets = use.packets?.brief
         droppedPackets = use.level.strain[.droppedPackets]?.brief
+        busiestInterface = use.busiestInterface?.rounded()
+        let limits: LimitsDocument? = LimitsDocument(machine.limits)
+        self.limits = limits
         disks = use.disks.map { measured -> RecentDiskDocument in
             var disk: RecentDiskDocument = RecentDiskDocument(name: measured.name, isStalled: measured.isStalled)
             disk.repository = measured.repository.flatMap { state.repository($0)?.name.text }
@@ -70,6 +73,7 @@ extension RecentMachineDocument {
             disk.operations = measured.strain[.diskOperations]?.brief
             disk.waitingRequests = measured.strain[.waitingRequests]?.brief
             disk.latencyMs = measured.strain.latencyMilliseconds?.brief
+            disk.isAtLimit = disk.reachedLimit(of: limits) == nil ? nil : true
             return disk
         }
     }

@@ -27,8 +27,16 @@ package enum ConfigurationEdit {
             throw .badField("onCrash", action, expected: "one of \(crashActions.joined(separator: ", "))")
         }
         if let text = wanted.description { try checkDescription(text) }
+        if let limits: LimitsDocument = wanted.limits { try check(limits) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
         throw .badField("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returns")
+    }
+
+    private static func check(_ limits: LimitsDocument) throws(APIRefusal) {
+        for kind in limits.kinds {
+            guard let value: Int = limits[kind], value != 0, !kind.range.contains(value) else { continue }
+            throw .badValue("limit `\(kind.rawValue)`", "\(value)", expected: MachineReading.expectedValue(of: kind))
+        }
     }
 
     package static func checkBootOrder(_ order: String) throws(APIRefusal) {
@@ -60,6 +68,11 @@ package enum ConfigurationEdit {
             base = try MachineReading.parse(given)
             try checkIdentity(of: base.settings, machine, former.settings)
         }
+        if let limits: LimitsDocument = wanted.limits {
+            let result: MachineLimits = limits.applied(to: base.settings.limits)
+            base = try MachineReading.parse(
+                try edited { () throws(DomainConfigurationError) in try base.setting(limits.kinds, to: result) })
+        }
         let edits = edits(wanted, of: machine, base.settings)
         let removed: Set<String> = wanted.onCrash == MachineEndActions.automaticWord ? ["on_crash"] : []
         let hardware = try HardwareChoice(firmware: wanted.firmware, os: wanted.os, devices: wanted.devices, cpu: wanted.cpu)
@@ -81,11 +94,14 @@ package enum ConfigurationEdit {
         return (change, new)
     }
 
-    /// Returns an older vm.cfg of a machine with the cap that a manager has set. A rollback and a restore must not remove that cap.
-    package static func keepingCap(of machine: VirtualMachine, in text: String) throws(APIRefusal) -> String {
-        guard let cap = ProcessorCap.kept(by: machine), ProcessorCap.of(text) != cap else { return text }
+    /// Returns an older vm.cfg of a machine with the limits that a manager has set. A rollback and a restore must not remove them.
+    package static func keepingLimits(of machine: VirtualMachine, in text: String) throws(APIRefusal) -> String {
+        let kept: MachineLimits = machine.managersLimits
+        let found: MachineLimits = MachineLimits(configuration: text)
+        let lost: [LimitKind] = kept.kinds.filter { found[$0] != kept[$0] }
+        guard !lost.isEmpty else { return text }
         let read: DomainConfiguration = try MachineReading.parse(text)
-        return try edited { () throws(DomainConfigurationError) in try read.setting([ValueEdit(ProcessorCap.key, .number(cap))]) }
+        return try edited { () throws(DomainConfigurationError) in try read.setting(lost, to: kept) }
     }
 
     package static func presentSettings(of machine: VirtualMachine) throws(APIRefusal) -> DomainSettings {
@@ -183,5 +199,6 @@ extension ChangeMachineRequest {
     package var changesConfiguration: Bool {
         maximumMemoryMiB != nil || maximumVirtualCPUs != nil || bootOrder != nil || onCrash != nil || display != nil || description != nil
             || firmware != nil || os != nil || configuration != nil || configurationVersion != nil || devices != nil || cpu != nil
+            || limits != nil
     }
 }

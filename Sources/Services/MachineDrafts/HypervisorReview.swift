@@ -86,6 +86,9 @@ extension HypervisorReview {
             (document.asksForDisplay, document.bootOrder) = (configuration.settings.asksForDisplay, configuration.settings.boot)
             document.description = configuration.settings.oracle.summary.flatMap { $0.isEmpty ? nil : $0 }
             document.generationID = configuration.settings.hasGenerationID ? machine.generationID.description : nil
+            let limits: MachineLimits = configuration.settings.limits
+            document.limits = LimitsDocument(limits)
+            document.limitFault = state.limitFault(of: machine, having: limits)?.advice
             document.nextStart = NextStartDocument(machine)
             document.nextStart?.blockedReason = state.obstacleToNextStart(of: machine)?.shown.sentence
             // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.

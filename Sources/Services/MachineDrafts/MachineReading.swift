@@ -77,6 +77,11 @@ package struct MachineReading: Hashable, Sendable {
                 .badConfiguration, cause: "The setting `cpu_features` in the configuration has an invalid value.",
                 remedy: "Write \"baseline\" or \"host\".")
         }
+        if let kind: LimitKind = settings.invalidLimit {
+            throw APIRefusal(
+                .badConfiguration, cause: "The setting `\(kind.rawValue)` in the configuration has an invalid value.",
+                remedy: "Write \(expectedValue(of: kind)).")
+        }
         var interfaces: [InterfaceRequirement] = []
         for interface in settings.interfaces {
             let rate = interface.rate?.kilobitsPerSecond ?? InterfaceRequirement.defaultRate.count
@@ -109,6 +114,10 @@ package struct MachineReading: Hashable, Sendable {
             processorMode: processorMode)
         needs.devices = settings.poolDevices
         return needs
+    }
+
+    static func expectedValue(of limit: LimitKind) -> String {
+        "a whole number from \(limit.range.lowerBound) to \(limit.range.upperBound), or 0 for no limit"
     }
 
     private static func domainType(_ settings: DomainSettings) -> PoolModel.DomainType {

@@ -40,7 +40,8 @@ package struct NextStartEdit {
         var devices = present
         if let system = settings.system, system != present.system { devices.use(system) }
         let keepsDevices = settings.disks == devices.disks && settings.interfaces == devices.interfaces
-        guard !settings.buildsSameDomain(as: present) else {
+        let hasWaitingLimits: Bool = settings.limits != (wanted.limits?.applied(to: present.limits) ?? present.limits)
+        guard hasWaitingLimits || !settings.buildsSameDomain(as: present) else {
             // Nothing needs a new domain any more.
             (now, later) = (wanted, machine.nextStart == nil ? nil : .discard)
             return

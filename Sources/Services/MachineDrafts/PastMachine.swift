@@ -95,7 +95,7 @@ package struct PastMachine: Sendable {
                 state.repository(copy.repository).map { [$0.place.path(of: VolumeKind.disk.file(named: name, in: $0.place.kind))] } ?? []
         }
         var edit = ChangeMachineRequest()
-        edit.configuration = try ConfigurationEdit.keepingCap(of: present, in: try configuration(withDisksAt: paths).text)
+        edit.configuration = try ConfigurationEdit.keepingLimits(of: present, in: try configuration(withDisksAt: paths).text)
         let change = try ConfigurationEdit.change(edit, of: present, review).change
         return RollbackDefinition(
             target: snapshot.id, present: kept, volumes: names,

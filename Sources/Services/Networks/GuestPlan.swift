@@ -13,6 +13,12 @@ struct GuestPlan {
 
     /// Nil for an interface without a MAC address. The interfaces of a stored machine always have one.
     mutating func filter(of interface: InterfaceRequirement, _ machine: VirtualMachine) -> PortFilter? {
+        var filter: PortFilter? = unlimitedFilter(of: interface, machine)
+        filter?.megabitsPerSecond = machine.limits[.interfaceRate]
+        return filter
+    }
+
+    private mutating func unlimitedFilter(of interface: InterfaceRequirement, _ machine: VirtualMachine) -> PortFilter? {
         guard let address = interface.address else { return nil }
         let network = state.networks[interface.bridge]
         var filter = PortFilter(address: address, bridge: network?.device ?? interface.bridge)
@@ -41,7 +47,7 @@ struct GuestPlan {
             guard let tag = state.networks[name]?.vlan else { continue }
             var carried = InterfaceRequirement(bridge: name, rate: interface.rate, address: address)
             carried.settings.isTrusted = interface.settings.isTrusted
-            filter.vlans[tag] = self.filter(of: carried, machine)
+            filter.vlans[tag] = unlimitedFilter(of: carried, machine)
         }
         return filter
     }

@@ -38,6 +38,7 @@ extension MachineDocument {
             isLocked: machine.isLocked, owner: state.ownerName(of: machine), group: state.groupName(of: machine)?.text)
         let guarded: [String] = machine.authors.lasting.words(of: .manager)
         setByManager = guarded.isEmpty ? nil : guarded
+        limitFault = state.limitFault(of: machine)?.advice
         waitsForDisks = state.awaitedRepositories(of: machine).isEmpty ? nil : true
         protection = MachineProtectionDocument(machine, waitsForDisks: waitsForDisks == true, state)
         (bootedAt, hasNextStart) = (machine.bootedAt.map { APITime($0) }, machine.nextStart == nil ? nil : true)

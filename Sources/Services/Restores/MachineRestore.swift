@@ -300,7 +300,7 @@ package struct MachineRestore {
             notes.append("The machine keeps \(disk.virtualDevice) as it is now, because the backup does not have it.")
         }
         var wanted = ChangeMachineRequest()
-        wanted.configuration = try ConfigurationEdit.keepingCap(of: machine, in: settings.canonicalText())
+        wanted.configuration = try ConfigurationEdit.keepingLimits(of: machine, in: settings.canonicalText())
         var change = try ConfigurationEdit.change(wanted, of: machine, review).change
         try NewGuest(saved.spec.guest, for: machine.name, isCopy: false, state).complete(&change.requirements)
         return .restore(.replace(.numbered(machine.id), change, volumes.definitions, keepsDisks: keepsDisks))

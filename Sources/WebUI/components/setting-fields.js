@@ -5,7 +5,8 @@ import { Check, Field, SizeField, useFollowing } from "./dialog.js";
 
 /**
  * @typedef {Pick<WithoutNull<API.ChangeMachine>, "name" | "description" | "memoryMiB" | "virtualCPUs" | "maximumMemoryMiB"
- *   | "maximumVirtualCPUs" | "bootOrder" | "preferredServers" | "protect" | "autostart" | "startOrder" | "startDelaySeconds">} Settings
+ *   | "maximumVirtualCPUs" | "bootOrder" | "preferredServers" | "protect" | "autostart" | "startOrder" | "startDelaySeconds">
+ *   & WithoutNull<API.Limits>} Settings
  * @typedef {{ values: Settings, change: (some: Settings) => void, help?: { [Name in keyof Settings]?: string } }} Editing
  */
 
@@ -100,6 +101,19 @@ export const MaximumFields = (props) => html`
     <${MemoryField} label="Maximum memory" name="maximumMemoryMiB" ...${props} />
     <${NumberField} label="Maximum CPUs" name="maximumVirtualCPUs" min="1" ...${props} />
   </div>
+`;
+
+/** @param {Editing} props */
+export const LimitFields = (props) => html`
+  <div class="pair">
+    <${NumberField} label="CPU cap, % of one CPU" name="cpuCap" min="0" required ...${props} />
+    <${NumberField} label="CPU weight (usually 256)" name="cpuWeight" min="0" required ...${props} />
+  </div>
+  <div class="pair">
+    <${NumberField} label="Each disk, requests/s" name="diskIOPS" min="0" required ...${props} />
+    <${NumberField} label="Each disk, MiB/s" name="diskMiBPerSecond" min="0" required ...${props} />
+  </div>
+  <${NumberField} label="Each interface, Mb/s" name="interfaceMbps" min="0" required ...${props} />
 `;
 
 /**

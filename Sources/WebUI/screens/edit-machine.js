@@ -14,7 +14,7 @@ import { Notes } from "../components/network-parts.js";
 import { NextStartNotice } from "../components/next-start.js";
 import { GroupField } from "../components/owner-fields.js";
 import {
-  BootField, Boxes, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
+  BootField, Boxes, LimitFields, MaximumFields, NameFields, ProtectionField, SizeFields, StartFields, bound, ticked,
 } from "../components/setting-fields.js";
 import { WORDS, changesOf, draftOf, isPlaced, planOf, save, valuesOf } from "./edit-requests.js";
 
@@ -160,6 +160,12 @@ function Form({ machine, tags, view }) {
                 />
               `}
               <${MaximumFields} required help=${help} ...${editing} />
+            </div>
+          <//>
+          <${Card} title="Limits">
+            <div class="fields">
+              <p class="note">0 means no limit. The limits of disks and interfaces count for each direction.</p>
+              <${LimitFields} ...${editing} />
             </div>
           <//>
           <${Card} title="Tags">

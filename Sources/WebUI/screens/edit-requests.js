@@ -24,8 +24,11 @@ export const WORDS = {
   maximumMemoryMiB: "maximum memory", maximumVirtualCPUs: "maximum CPUs", os: "operating system", firmware: "firmware",
   bootOrder: "boot order", display: "display", onCrash: "action after a crash", protect: "protection",
   preferredServers: "preferred servers", autostart: "automatic start", startOrder: "start order", startDelaySeconds: "delay",
-  rules: "rules", tags: "tags", cpu: "CPU features",
+  rules: "rules", tags: "tags", cpu: "CPU features", cpuCap: "CPU cap", cpuWeight: "CPU weight", diskIOPS: "limit of disk requests",
+  diskMiBPerSecond: "limit of disk traffic", interfaceMbps: "limit of network traffic",
 };
+
+const LIMITS = /** @type {const} */ (["cpuCap", "cpuWeight", "diskIOPS", "diskMiBPerSecond", "interfaceMbps"]);
 
 /**
  * Whether the machine has a guest whose hardware cannot change.
@@ -45,6 +48,7 @@ export function valuesOf(machine, rules) {
   return {
     ...{ name, description, group, owner, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder },
     ...{ autostart, startOrder, startDelaySeconds, display: Boolean(asksForDisplay), onCrash: requirements.onCrash, cpu },
+    ...Object.fromEntries(LIMITS.map((limit) => [limit, machine.limits?.[limit] ?? 0])),
     protect: machine.protection?.setting ?? "auto",
     preferredServers: [...machine.preferredServers].sort(),
     rules: rules.filter(({ machines }) => machines.includes(name)).map((rule) => rule.name).sort(),
@@ -153,7 +157,9 @@ export async function save(machine, former, { changed, now, later, losesMuch, ke
   // The pool takes only the whole list, and the form can be a moment behind.
   const preferredServers = changed.preferredServers
     && toggled((await get(path)).preferredServers, togglesOf(former.preferredServers, changed.preferredServers));
+  const limits = Object.fromEntries(LIMITS.map((limit) => [limit, changed[limit]]));
   const direct = {
+    limits: hasValues(limits) ? limits : undefined,
     ...settingsOf({ ...changed, preferredServers }, now),
     ...(rules && { addRules: without(rules, former.rules), removeRules: without(former.rules, rules) }),
     force: (losesMuch && now.includes("memoryMiB")) || undefined,

@@ -37,7 +37,20 @@ function LastBackup({ machine, view }) {
 }
 
 /** @type {Record<string, string>} */
-const GUARDED = { "preferred-servers": "preferred servers", cap: "CPU cap" };
+const GUARDED = {
+  "preferred-servers": "preferred servers", cap: "CPU cap", cpu_weight: "CPU weight", disk_iops: "limit of disk requests",
+  disk_mib_per_second: "limit of disk traffic", vif_mbit_per_second: "limit of network traffic",
+};
+
+/** @param {API.Limits} limits */
+const limitWords = ({ cpuCap, cpuWeight, diskIOPS, diskMiBPerSecond, interfaceMbps }) =>
+  [
+    cpuCap && `CPU cap ${cpuCap} %`,
+    cpuWeight && `CPU weight ${cpuWeight}`,
+    diskIOPS && `each disk ${diskIOPS} requests/s`,
+    diskMiBPerSecond && `each disk ${diskMiBPerSecond} MiB/s`,
+    interfaceMbps && `each interface ${interfaceMbps} Mb/s`,
+  ].filter(Boolean).join(", ");
 
 /** @param {string[]} words */
 const managersValues = (words) => html`
@@ -70,6 +83,7 @@ export function Overview({ machine, detail, view, canAct, children }) {
             ["Uptime", isUp ? html`<${Age} at=${machine.bootedAt} />` : undefined],
             ["Memory", changeable("memoryMiB", size(machine.requirements.memoryMiB))],
             ["Virtual CPUs", changeable("virtualCPUs", machine.requirements.virtualCPUs)],
+            ["Limits", changeable("cpuCap", detail?.limits && limitWords(detail.limits))],
             ["Last backup", hasBackups ? html`<${LastBackup} machine=${machine} view=${view} />` : undefined],
             ["Type", machine.requirements.domainType.toUpperCase()],
             ["Operating system", changeable("os", detail?.os && SYSTEMS[detail.os])],

@@ -130,6 +130,7 @@ function State({ machine, detail, view }) {
       ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
       <${CreationNotes} machine=${machine} />
       <${Notes} notes=${detail?.notes?.map(({ text }) => text)} />
+      <${Notes} notes=${detail?.limitFault && [detail.limitFault.text.replaceAll("`", "")]} />
     </section>
   `;
 }

@@ -77,7 +77,7 @@ struct AuthorRouteTests {
 
         let after = try await machine()
         #expect(after.requirements.diskPaths != before.requirements.diskPaths)
-        #expect(ProcessorCap.of(after.configuration) == 50 && after.authors == before.authors)
+        #expect(after.limits[.cap] == 50 && after.authors == before.authors)
     }
 
     @Test("a user's restore in place of a backup from before a manager's cap keeps the cap")
@@ -91,7 +91,7 @@ struct AuthorRouteTests {
 
         let after = try await machine()
         #expect(after.requirements.diskPaths != before.requirements.diskPaths)
-        #expect(ProcessorCap.of(after.configuration) == 50 && after.authors == before.authors)
+        #expect(after.limits[.cap] == 50 && after.authors == before.authors)
     }
 
     @Test("a deleted machine that its user restores still has the manager's values")

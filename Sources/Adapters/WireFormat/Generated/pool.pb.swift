@@ -1764,6 +1764,9 @@ nonisolated struct WireChangeMachine: Sendable {
 
   var renewsGenerationID: Bool = false
 
+  /// The keys of the limits that the requester has chosen.
+  var limits: [String] = []
+
   var configuration: WireChangeConfiguration {
     get {_configuration ?? WireChangeConfiguration()}
     set {_configuration = newValue}
@@ -2117,6 +2120,15 @@ nonisolated struct WireObserved: Sendable {
     set {observation = .arrived(newValue)}
   }
 
+  /// The limits that are not in force.
+  var limitFault: WireMessage {
+    get {
+      if case .limitFault(let v)? = observation {return v}
+      return WireMessage()
+    }
+    set {observation = .limitFault(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Observation: Equatable, Sendable {
@@ -2134,6 +2146,8 @@ nonisolated struct WireObserved: Sendable {
     case rebootedDomain(UInt32)
     case startOverdue(Bool)
     case arrived(WireGuestPause)
+    /// The limits that are not in force.
+    case limitFault(WireMessage)
 
   }
 
@@ -9991,6 +10005,15 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
   /// Clears the value of `processor`. Subsequent reads from it will return its default value.
   mutating func clearProcessor() {_uniqueStorage()._processor = nil}
 
+  var limitFault: WireMessage {
+    get {_storage._limitFault ?? WireMessage()}
+    set {_uniqueStorage()._limitFault = newValue}
+  }
+  /// Returns true if `limitFault` has been explicitly set.
+  var hasLimitFault: Bool {_storage._limitFault != nil}
+  /// Clears the value of `limitFault`. Subsequent reads from it will return its default value.
+  mutating func clearLimitFault() {_uniqueStorage()._limitFault = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// With the values up to `migration`, the domain has not started yet.
@@ -16385,7 +16408,7 @@ nonisolated extension WireChangeConfiguration: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{3}renews_generation_id\0\u{2}\u{9}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0\u{4}'saved_with_devices\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{3}renews_generation_id\0\u{1}limits\0\u{2}\u{8}configuration\0\u{2}(protection\0\u{4}H\u{3}saved_configuration\0\u{3}discards_saved\0\u{4}'saved_with_devices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16404,6 +16427,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       case 49: try { try decoder.decodeSingularInt64Field(value: &self._startOrder) }()
       case 50: try { try decoder.decodeSingularInt64Field(value: &self._startDelaySeconds) }()
       case 51: try { try decoder.decodeSingularBoolField(value: &self.renewsGenerationID) }()
+      case 52: try { try decoder.decodeRepeatedStringField(value: &self.limits) }()
       case 60: try { try decoder.decodeSingularMessageField(value: &self._configuration) }()
       case 100: try { try decoder.decodeSingularStringField(value: &self._protection) }()
       case 300: try {
@@ -16483,6 +16507,9 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.renewsGenerationID != false {
       try visitor.visitSingularBoolField(value: self.renewsGenerationID, fieldNumber: 51)
     }
+    if !self.limits.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.limits, fieldNumber: 52)
+    }
     try { if let v = self._configuration {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
     } }()
@@ -16519,6 +16546,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._startOrder != rhs._startOrder {return false}
     if lhs._startDelaySeconds != rhs._startDelaySeconds {return false}
     if lhs.renewsGenerationID != rhs.renewsGenerationID {return false}
+    if lhs.limits != rhs.limits {return false}
     if lhs._configuration != rhs._configuration {return false}
     if lhs._protection != rhs._protection {return false}
     if lhs.nextStart != rhs.nextStart {return false}
@@ -16822,7 +16850,7 @@ nonisolated extension WireStopped: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Observed"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}running\0\u{1}paused\0\u{2}\u{2}stopped\0\u{1}ended\0\u{1}resized\0\u{1}failed\0\u{1}waiting\0\u{1}dumped\0\u{1}suspended\0\u{4}\u{6}device_changed\0\u{3}rebooted_domain\0\u{3}start_overdue\0\u{1}arrived\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}running\0\u{1}paused\0\u{2}\u{2}stopped\0\u{1}ended\0\u{1}resized\0\u{1}failed\0\u{1}waiting\0\u{1}dumped\0\u{1}suspended\0\u{4}\u{6}device_changed\0\u{3}rebooted_domain\0\u{3}start_overdue\0\u{1}arrived\0\u{3}limit_fault\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16968,6 +16996,19 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
           self.observation = .arrived(v)
         }
       }()
+      case 24: try {
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.observation {
+          hadOneofValue = true
+          if case .limitFault(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.observation = .limitFault(v)
+        }
+      }()
       default: break
       }
     }
@@ -17042,6 +17083,10 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
     case .arrived?: try {
       guard case .arrived(let v)? = self.observation else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+    }()
+    case .limitFault?: try {
+      guard case .limitFault(let v)? = self.observation else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
     }()
     case nil: break
     }
@@ -30921,7 +30966,7 @@ nonisolated extension WireMachineSize: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachinePlacement"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{3}rebooted_domain\0\u{4}U\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0\u{1}processor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{3}rebooted_domain\0\u{4}U\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0\u{1}processor\0\u{3}limit_fault\0")
 
   fileprivate class _StorageClass {
     var _server: UInt64 = 0
@@ -30935,6 +30980,7 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
     var _protection: WireMachinePlacement.OneOf_Protection?
     var _isFrozen: Bool = false
     var _processor: WireGuestProcessor? = nil
+    var _limitFault: WireMessage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -30956,6 +31002,7 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
       _protection = source._protection
       _isFrozen = source._isFrozen
       _processor = source._processor
+      _limitFault = source._limitFault
     }
   }
 
@@ -31073,6 +31120,7 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
         }()
         case 102: try { try decoder.decodeSingularBoolField(value: &_storage._isFrozen) }()
         case 103: try { try decoder.decodeSingularMessageField(value: &_storage._processor) }()
+        case 104: try { try decoder.decodeSingularMessageField(value: &_storage._limitFault) }()
         default: break
         }
       }
@@ -31158,6 +31206,9 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._processor {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 103)
       } }()
+      try { if let v = _storage._limitFault {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 104)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -31178,6 +31229,7 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._protection != rhs_storage._protection {return false}
         if _storage._isFrozen != rhs_storage._isFrozen {return false}
         if _storage._processor != rhs_storage._processor {return false}
+        if _storage._limitFault != rhs_storage._limitFault {return false}
         return true
       }
       if !storagesAreEqual {return false}

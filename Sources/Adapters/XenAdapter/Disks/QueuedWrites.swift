@@ -12,6 +12,7 @@ package struct QueuedWrites {
     private static let quietLooks = 3
 
     private let prefix: String
+    private let group: DiskGroup
     private let folder: String
     private let ignored: [String]
     private let foreign: [String]
@@ -22,6 +23,7 @@ package struct QueuedWrites {
     ///   - blockDevices: the kernel's folder of block devices by number.
     package init(of domain: UInt32, except ignored: [String] = [], foreign: [String] = [], blockDevices: String = "/sys/dev/block") {
         prefix = "ovm.disk.\(domain)."
+        group = DiskGroup(of: domain)
         folder = blockDevices
         self.ignored = ignored
         self.foreign = foreign
@@ -29,6 +31,8 @@ package struct QueuedWrites {
 
     /// Blocks until none is left. Returns false if that takes longer than `time`.
     package func drain(within time: Duration) -> Bool {
+        // Under a limit, the guest's last writes would prolong the pause of its migration.
+        group.lift()
         let devices = SystemFile.names(in: folder, limit: 1 << 20).filter(isOfGuest)
         let end = ContinuousClock.now + time
         guard foreign.filter(isMultipath).allSatisfy({ awaitDispatch(of: $0, until: end) }) else { return false }

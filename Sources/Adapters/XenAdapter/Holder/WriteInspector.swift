@@ -43,6 +43,7 @@ final class WriteInspector: Sendable {
     }
 
     private func inspect(_ domains: [UInt32], round: Int) {
+        for domain in domains { DiskGroup(of: domain).lift() }
         let disks = GuestDisks(root: "")
         let used = disks.used(by: domains)
         var busy = Set(used.cached.filter { !isFlushed($0, round: round) })

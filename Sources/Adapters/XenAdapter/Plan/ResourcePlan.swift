@@ -50,7 +50,7 @@ package struct ProcessorPlan: Hashable, Sendable {
         hard = Self.affinity("cpus", &keys)
         soft = Self.affinity("cpus_soft", &keys)
         weight = keys.number("cpu_weight", 1...65_535)
-        cap = keys.number("cap", 0...65_535)
+        cap = keys.number("cap", 0...65_535).map { [maximum] in MachineLimits.cap($0, forAtMost: maximum) }
         pool = keys.text("pool")
     }
 

@@ -83,6 +83,8 @@ package struct XenDomainPlan: Hashable, Sendable {
         }
         // The pool turns these names into the devices of the specification.
         _ = keys.take("pool_devices")
+        // The agent applies these without libxl.
+        for kind in LimitKind.allCases where kind.isOfPool { _ = keys.take(kind.rawValue) }
         let hasAgent = keys.flag("guest_agent") == true
         warnings = keys.finish()
         if hasAgent { serveGuestAgent(at: GuestAgentSocket(of: uuid).path) }

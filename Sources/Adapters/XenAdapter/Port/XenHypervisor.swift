@@ -26,6 +26,10 @@ package final class XenHypervisor: HypervisorPort {
     let usageLookers = CallThreads(most: 2, mostWaiting: 2)
     /// The first reading of the usage starts it, so a process that reads none has no thread for it.
     let schedulerWatch: Mutex<SchedulerWatch?> = Mutex(nil)
+    /// The threads for limits. The first limit of a device waits for its requests, so it can hang with the storage.
+    let processorLimiters = CallThreads(most: 1, mostWaiting: 1)
+    let diskLimiters = CallThreads(most: 1, mostWaiting: 0)
+    let diskThrottle: Mutex<DiskThrottle> = Mutex(DiskThrottle())
     /// The threads for changes.
     private let performers = CallThreads(most: 16, mostWaiting: 1_024)
     /// The threads that build domains. They open disks on storage that may hang, so no stop or pause waits for them.

@@ -9,7 +9,7 @@ struct MachineTroubles {
     private var state: PoolState { roots.state }
 
     var findings: [AlertFinding] {
-        losses + [copies, endedProtection, brokenRules(.hard), brokenRules(.soft)].compactMap(\.self)
+        losses + [copies, endedProtection, lostLimits, brokenRules(.hard), brokenRules(.soft)].compactMap(\.self)
     }
 
     var losses: [AlertFinding] { (stuck + [crashes, failures]).compactMap(\.self) }
@@ -79,6 +79,16 @@ struct MachineTroubles {
         let group = roots.unexplained(all, in: "protection")
         let message = Message.alertProtectionEnded(vms: group.names, reason: group.first.flatMap { state.protection.obstacle(to: $0) })
         return group.finding("protection", .warning, message, hold: .seconds(10))
+    }
+
+    private var lostLimits: AlertFinding? {
+        // The move of a disk ends by itself.
+        let all = state.machines.stored.filter { stored in
+            stored.machine.placement?.limitFault.isEmpty == false && state.diskMove(of: stored.machine) == nil
+        }
+        let group = roots.unexplained(all, in: "machines/limits")
+        let message = Message.alertLimitsNotApplied(vms: group.names, vm: group.first?.name, cause: group.first?.placement?.limitFault)
+        return group.finding("machines/limits", .warning, message, hold: .seconds(60))
     }
 
     private func brokenRules(_ strength: RuleStrength) -> AlertFinding? {

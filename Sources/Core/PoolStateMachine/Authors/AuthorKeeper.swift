@@ -8,8 +8,8 @@ struct AuthorKeeper {
     private struct Values {
         let preferredServers: [ServerID]
         let protection: ProtectionWish
-        /// Nil also if the change has no vm.cfg.
-        let cap: Int?
+        /// Nil if the change has no vm.cfg.
+        let limits: MachineLimits?
     }
 
     private enum Subject {
@@ -63,8 +63,8 @@ struct AuthorKeeper {
         switch request {
         case .change(let change):
             let machine: VirtualMachine = stored.machine
-            let cap: Int? = change.hasText ? ProcessorCap.next(of: machine) : nil
-            return .change(id, change, Values(preferredServers: machine.preferredServers, protection: machine.protection, cap: cap))
+            let limits: MachineLimits? = change.hasText ? machine.nextLimits : nil
+            return .change(id, change, Values(preferredServers: machine.preferredServers, protection: machine.protection, limits: limits))
         case .lock(isOn: false): return .lock(id, nil)
         case .lock(isOn: true): return stored.machine.isLocked && state.presentAuthor != .manager ? nil : .lock(id, state.presentAuthor)
         case .pause: return .pause(id, state.presentAuthor)
@@ -80,14 +80,14 @@ struct AuthorKeeper {
         case .creation(let uuid):
             guard let machine = state.machine(withUUID: uuid) else { return }
             var authors: SettingAuthors = SettingAuthors()
-            for setting in GuardedSetting.allCases where machine.hasValue(for: setting) { authors[setting] = author }
+            for setting in machine.settingsWithValues { authors[setting] = author }
             for (key, value) in machine.tags { authors.tags[key] = authorOfTag(key, value, after: nil, keeping: nil, state) }
             state.machines.setAuthors(authors, of: machine.id, at: state.appliedIndex)
         case .restoration(let uuid, let saved):
             // The pool may have refused a part of the machine.
             guard let machine = state.machine(withUUID: uuid) else { return }
             var authors: SettingAuthors = SettingAuthors()
-            for setting in GuardedSetting.allCases where machine.hasValue(for: setting) { authors[setting] = saved[setting] }
+            for setting in machine.settingsWithValues { authors[setting] = saved[setting] }
             authors.tags = saved.tags.filter { machine.tags[$0.key] != nil }
             for (key, value) in machine.tags where author == .user && authors.tags[key] == nil {
                 if state.ruleTable.hasHardRule(selecting: [key: value]) { authors.tags[key] = .user }
@@ -120,10 +120,13 @@ struct AuthorKeeper {
             chosen.append(.preferredServers)
         }
         if machine.protection != former.protection || isManager && change.protection != nil { chosen.append(.protection) }
-        // A vm.cfg repeats all values, so only another cap shows a choice.
-        if change.hasText, ProcessorCap.next(of: machine) != former.cap { chosen.append(.cap) }
+        // A vm.cfg repeats all values, so only another limit there shows a choice.
+        let changed: [LimitKind] = former.limits.map { machine.nextLimits.kinds(differingFrom: $0) } ?? []
+        chosen += (changed + (isManager ? change.limits : [])).map { GuardedSetting($0) }
+        guard !chosen.isEmpty else { return }
+        let withValues: [GuardedSetting] = machine.settingsWithValues
         var authors: SettingAuthors = machine.authors
-        for setting in chosen { authors[setting] = machine.hasValue(for: setting) ? author : nil }
+        for setting in chosen { authors[setting] = withValues.contains(setting) ? author : nil }
         state.machines.setAuthors(authors, of: id, at: state.appliedIndex)
     }
 
@@ -151,14 +154,13 @@ extension MachineChange {
 }
 
 extension VirtualMachine {
-    /// Whether the setting differs from its default.
-    fileprivate func hasValue(for setting: GuardedSetting) -> Bool {
-        switch setting {
-        case .lock: isLocked
-        case .preferredServers: !preferredServers.isEmpty
-        case .cap: ProcessorCap.next(of: self) != nil
-        case .protection: protection != .auto
-        }
+    /// The settings that differ from their defaults.
+    fileprivate var settingsWithValues: [GuardedSetting] {
+        var settings: [GuardedSetting] = nextLimits.kinds.map { GuardedSetting($0) }
+        if isLocked { settings.append(.lock) }
+        if !preferredServers.isEmpty { settings.append(.preferredServers) }
+        if protection != .auto { settings.append(.protection) }
+        return settings
     }
 
     var isPinnedByUser: Bool { authors[.preferredServers] == .user }

@@ -46,9 +46,7 @@ struct AuthorReview {
     /// - Parameter createsDisks: whether a rollback or a restore replaces the disks.
     func check(_ machine: VirtualMachine, replacing former: VirtualMachine, createsDisks: Bool) throws(Refused) {
         guard machine.configuration != former.configuration || machine.nextStart != former.nextStart else { return }
-        if let cap = ProcessorCap.kept(by: former), ProcessorCap.next(of: machine) != cap || !keepsPresentCap(machine, former, cap) {
-            throw refusal(.cap, of: machine)
-        }
+        try checkLimits(of: machine, replacing: former)
         guard !createsDisks, !SkippedDisks.names(in: former, state).isEmpty else { return }
         let view: PoolView = PoolView(state, seenBy: .everything)
         let skipped: [String] = SkippedDisks(of: former, in: view).paths
@@ -81,14 +79,23 @@ struct AuthorReview {
         if machine.authors[.protection] == .manager, let wish = change.protection, wish != machine.protection {
             throw refusal(.protection, of: machine)
         }
-        guard change.nextStart == .discard, let cap = ProcessorCap.kept(by: machine) else { return }
-        guard ProcessorCap.of(change.configuration?.configuration ?? machine.configuration) == cap else { throw refusal(.cap, of: machine) }
+        guard change.nextStart == .discard else { return }
+        let kept: MachineLimits = machine.managersLimits
+        let left: MachineLimits = MachineLimits(configuration: change.configuration?.configuration ?? machine.configuration)
+        if let lost: LimitKind = kept.kinds.first(where: { left[$0] != kept[$0] }) { throw refusal(GuardedSetting(lost), of: machine) }
     }
 
-    /// A manager's cap may still wait for the next start. The present vm.cfg then keeps its own one, or gets the new one.
-    private func keepsPresentCap(_ machine: VirtualMachine, _ former: VirtualMachine, _ cap: Int) -> Bool {
-        let present: Int? = ProcessorCap.of(machine.configuration)
-        return present == cap || present == ProcessorCap.of(former.configuration)
+    /// A manager's limit may still wait for the next start. The present vm.cfg then keeps its own one, or gets the new one.
+    private func checkLimits(of machine: VirtualMachine, replacing former: VirtualMachine) throws(Refused) {
+        let kept: MachineLimits = former.managersLimits
+        guard !kept.isEmpty else { return }
+        let next: MachineLimits = machine.nextLimits
+        let present: MachineLimits = machine.limits
+        let before: MachineLimits = former.limits
+        for kind in kept.kinds {
+            let keepsPresent: Bool = present[kind] == kept[kind] || present[kind] == before[kind]
+            guard next[kind] == kept[kind], keepsPresent else { throw refusal(GuardedSetting(kind), of: machine) }
+        }
     }
 
     private func refusal(_ setting: GuardedSetting, of machine: VirtualMachine) -> Refused {
@@ -97,8 +104,7 @@ struct AuthorReview {
 
     /// An older backup would bring the machine back without the manager's values.
     private func checkDeletion(of machine: VirtualMachine) throws(Refused) {
-        let settings: [GuardedSetting] = [.preferredServers, .cap, .protection]
-        if let setting = settings.first(where: { machine.authors[$0] == .manager }) {
+        if let setting = GuardedSetting.allCases.first(where: { $0 != .lock && machine.authors[$0] == .manager }) {
             throw Refused(.notAllowed, .deletionNeedsManager(setting: setting, vm: machine.name))
         }
         guard managersRules(of: machine).isEmpty else { throw Refused(.notAllowed, .deletionLeavesRule(vm: machine.name)) }

@@ -5,7 +5,7 @@ import PoolModel
 enum MachineChangeText {
     static func message(
         of machine: VirtualMachine, to changed: VirtualMachine, _ new: MachineRequirements, _ transitions: [RuleTransition],
-        _ directory: ServerDirectory, _ name: (RuleDefinition) -> Message
+        limits: [LimitKind], _ directory: ServerDirectory, _ name: (RuleDefinition) -> Message
     ) -> Message {
         var changes: [Message] = []
         let (old, preferred) = (machine.requirements, changed.preferredServers)
@@ -14,6 +14,10 @@ enum MachineChangeText {
             changes.append(.processorsSet(virtualCPUs: new.virtualCPUs, former: old.virtualCPUs))
         }
         if changed.configuration != machine.configuration { changes.append(.configurationEdited) }
+        if !limits.isEmpty {
+            let present: MachineLimits = changed.limits
+            for kind in present.kinds(differingFrom: machine.limits) { changes.append(.limitSet(limit: kind, value: present[kind])) }
+        }
         for moved in new.interfaces.moved(since: old.interfaces).prefix(8) {
             changes.append(.interfaceMoved(mac: AddressCounter.text(of: moved.address ?? 0), network: moved.bridge))
         }

@@ -41,6 +41,7 @@ extension MachineTable {
         case .rebooted(let domain): machine.rebooted(as: domain, at: time, servers)
         case .startOverdue: machine.startOverdue(servers)
         case .resized: machine.resized(servers)
+        case .limited(let fault): machine.limited(fault: fault.bounded, servers)
         case .deviceChanged(let task): machine.deviceChanged(task, servers)
         case .failed(let task, let cause): machine.failed(task, cause: cause.bounded, servers)
         case .waiting(let task, let cause): machine.waiting(task, cause: cause.bounded, servers)

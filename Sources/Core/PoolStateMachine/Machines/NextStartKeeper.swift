@@ -19,11 +19,13 @@ enum NextStartKeeper {
             if machine.nextStart != nil, let edit = change.configuration, edit.requirements.devices != machine.requirements.devices {
                 throw Refused(.machineStateForbids, .savedChangeExists(vm: machine.name))
             }
-            // It would also undo a new cap.
-            if let saved = machine.nextStart, let edit = change.configuration, state.presentAuthor == .manager,
-                ![machine.configuration, saved.configuration].map(ProcessorCap.of).contains(ProcessorCap.of(edit.configuration))
-            {
-                throw Refused(.machineStateForbids, .savedChangeExists(vm: machine.name))
+            // It would also undo a new limit.
+            if machine.nextStart != nil, let edit = change.configuration, state.presentAuthor == .manager {
+                let wanted: MachineLimits = MachineLimits(configuration: edit.configuration)
+                let unsaved: [LimitKind] = wanted.kinds(differingFrom: machine.nextLimits)
+                guard !wanted.kinds(differingFrom: machine.limits).contains(where: { unsaved.contains($0) }) else {
+                    throw Refused(.machineStateForbids, .savedChangeExists(vm: machine.name))
+                }
             }
             return machine.nextStart(afterResizeTo: change.memory, change.virtualCPUs)
         }
@@ -107,16 +109,17 @@ enum NextStartKeeper {
             state.context.note(machine, .machineChanged, .savedChangeApplied(vm: machine.name))
         } catch {
             state.context.note(machine, .machineChanged, .savedChangeNotApplied(vm: machine.name, cause: error.refusal.message))
-            applyCap(of: machine.id, &state)
+            applyLimits(of: machine.id, &state)
         }
     }
 
-    /// A manager's cap needs no room, and must not fail with a part that a user has added to the saved change.
-    private static func applyCap(of id: VirtualMachineID, _ state: inout PoolState) {
-        guard var machine = state.machines[id], let text = ProcessorCap.configurationWithWaitingCap(of: machine) else { return }
+    /// A manager's limit needs no room, and must not fail with a part that a user has added to the saved change.
+    private static func applyLimits(of id: VirtualMachineID, _ state: inout PoolState) {
+        guard var machine = state.machines[id], let text = machine.configurationWithWaitingLimits else { return }
+        let others: Int = MachineLimits(configuration: text).kinds(differingFrom: machine.limits).count { $0 != .cap }
         machine.configuration = text
         state.machines.store(machine, at: state.appliedIndex)
-        state.context.note(machine, .machineChanged, .savedCapApplied(vm: machine.name))
+        state.context.note(machine, .machineChanged, .savedCapApplied(vm: machine.name, others: others))
     }
 
     /// Returns the machine with its saved change, if that fits into its quota and on its server.

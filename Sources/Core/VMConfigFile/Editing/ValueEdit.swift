@@ -1,3 +1,5 @@
+import PoolModel
+
 /// A new value for one key of a configuration.
 package struct ValueEdit: Hashable, Sendable {
     package let key: String
@@ -85,7 +87,7 @@ extension DomainConfigurationText {
 }
 
 extension DomainSettings {
-    /// Whether a domain that runs with these settings needs no rebuild for the other ones: only the pool uses what differs.
+    /// Whether a domain that runs with these settings needs no rebuild for the other ones: only the pool uses or applies what differs.
     package func buildsSameDomain(as other: DomainSettings) -> Bool { domainPart == other.domainPart }
 
     private var domainPart: DomainSettings {
@@ -94,7 +96,7 @@ extension DomainSettings {
         part.oracle = OracleSettings()
         part.uuid = nil
         part.keyOrder = []
-        part.others = others.filter { !$0.key.hasPrefix("OVM_") }
+        part.others = others.filter { !$0.key.hasPrefix("OVM_") && LimitKind(rawValue: $0.key) == nil }
         return part
     }
 

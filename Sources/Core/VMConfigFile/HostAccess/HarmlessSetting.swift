@@ -21,6 +21,7 @@ enum HarmlessSetting {
         // Domain-0 has the weight 256. A machine with more could take its time.
         case "cpu_weight": value.isNumber(in: 1...256)
         case "cap": value.isNumber(in: 0...65_535)
+        case "disk_iops", "disk_mib_per_second", "vif_mbit_per_second": true
         case "timer_mode", "tsc_mode":
             value.isNumber(in: 0...3) || value.text?.utf8.allSatisfy { TextScanner.isWordPart($0) } == true
         case "viridian": true

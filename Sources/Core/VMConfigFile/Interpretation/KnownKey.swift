@@ -1,3 +1,5 @@
+import PoolModel
+
 /// A known key that has no field of its own in `DomainSettings`.
 struct KnownKey: Hashable {
     /// The shape of value that xl.cfg(5) gives the key.
@@ -73,6 +75,7 @@ extension KnownKey {
         add("cpus cpus_soft", .textOrList, .xl)
         add("cpu_weight", .number(1...65_535), .xl)
         add("cap", .number(0...1_000_000), .xl)
+        for kind in LimitKind.allCases where kind.isOfPool { add(kind.rawValue, .number(0...kind.range.upperBound), .ovm) }
         add("extratime", .flag, .xl)
         add("period slice latency max_event_channels max_grant_frames max_maptrack_frames", .number(anyCount), .xl)
         add("max_grant_version", .number(0...2), .xl)

@@ -136,6 +136,7 @@ struct AgentProcess {
         let machines = try await startHypervisor(configuration, loops)
         let networks = AgentNetworks(configuration, stored, in: directory, around: machines)
         let hypervisor = MeasuredHypervisor(networks?.hypervisor ?? (machines as any HypervisorPort), factory: store)
+        let limits: LimitDuty? = try makeLimits(configuration, stored.preview, machines)
         let network = try makeNetwork(configuration, certificates, loops.next())
         var storageSettings = VolumeStorageSettings()
         storageSettings.now = { [poolClock] in poolClock.now().wall + poolClock.doubt }
@@ -246,7 +247,7 @@ struct AgentProcess {
                     { await connections?.run(beside: loop) }, { await keepObservedTime() }, { await secretDuty.run() },
                     { await alerts.run() }, { await countRuns() }, { await record(history, hypervisor, survey) }, { await checks.run() },
                     { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
-                    { await selfTests.run() },
+                    { await selfTests.run() }, { await limits?.run(in: loop) },
                 ])
         } catch {
             // Peers also get the goodbye message of an agent that stops because of an error.
@@ -255,6 +256,14 @@ struct AgentProcess {
         }
         await network.close()
         log.info("The agent has stopped. The virtual machines keep running.")
+    }
+
+    /// Nil for a witness.
+    private func makeLimits(_ configuration: AgentConfiguration, _ stored: PoolState, _ machines: any HypervisorPort) throws -> LimitDuty? {
+        guard let host: any LimitPort = machines as? any LimitPort else { return nil }
+        return LimitDuty(
+            on: ServerID(configuration.server), of: try UniqueIdentifier.required(configuration.pool), stored: stored, host: host,
+            hypervisor: machines)
     }
 
     private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort, _ survey: UsageSurvey) async {

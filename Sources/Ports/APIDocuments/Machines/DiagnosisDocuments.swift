@@ -37,6 +37,8 @@ package struct BottleneckDocument: APIObject {
     package enum Cause: String, CaseIterable, Sendable {
         case diskStalled = "disk-stalled"
         case processorCap = "cpu-cap"
+        case diskLimit = "disk-limit"
+        case interfaceLimit = "interface-limit"
         case serverBusy = "server-busy"
         case repositoryLoaded = "repository-loaded"
         case domain0Overloaded = "dom0-overloaded"

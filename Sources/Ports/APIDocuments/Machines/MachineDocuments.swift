@@ -53,6 +53,8 @@ package struct MachineDocument: PageElement {
     package var blockedReason: String?
     package var blockedRemedy: RemedyDocument?
     package var isLocked: Bool
+    package var limits: LimitsDocument?
+    package var limitFault: RemedyDocument?
     package var setByManager: [String]?
     package var owner: String?
     package var group: String?
@@ -154,11 +156,14 @@ package struct MachineDocument: PageElement {
             Field("blockedReason", "The reason why the machine is off although it should run; absent for every other machine."),
             Field("blockedRemedy", "The advice that follows `blockedReason`. Absent if there is none."),
             Field("isLocked", "Whether the machine is locked. `operations` lists what it still allows."),
+            Field("limits", "The limits of its CPUs, disks and interfaces, if it has any. Only in the answer about a single machine."),
+            Field("limitFault", "The reason why a limit is not in force, with advice; absent if there is none."),
             Field(
                 "setByManager", .managersValue,
                 """
-                The values that a manager has set, and that a user cannot change: `lock`, `preferred-servers`, `cap`, `protection`, and \
-                `tag:KEY` for a tag by which a backup plan or a hard rule selects the machine. Absent if there are none.
+                The values that a manager has set, and that a user cannot change: `lock`, `preferred-servers`, `protection`, the key \
+                of a limit in the vm.cfg, and `tag:KEY` for a tag by which a backup plan or a hard rule selects the machine. Absent if \
+                there are none.
                 """),
             Field("owner", "The name of the account that the machine belongs to; absent if it belongs to none."),
             Field("group", "The name of the group that shares the machine; absent if there is none."),

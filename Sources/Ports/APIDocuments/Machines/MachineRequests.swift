@@ -153,6 +153,7 @@ package struct ChangeMachineRequest: APIObject {
     package var atNextStart: Bool?
     package var discardNextStart: Bool?
     package var newGenerationID: Bool?
+    package var limits: LimitsDocument?
 
     package static let schema = SchemaNotes(
         "ChangeMachine",
@@ -208,6 +209,7 @@ package struct ChangeMachineRequest: APIObject {
                 """),
             Field("discardNextStart", "Drops the change that was saved before."),
             Field("newGenerationID", "Gives an hvm machine a new VM generation ID. Only while it is off or suspended."),
+            Field("limits", "The limits of its CPUs, disks and interfaces. They are stored in the vm.cfg, and take effect within seconds."),
         ])
 
     package init(

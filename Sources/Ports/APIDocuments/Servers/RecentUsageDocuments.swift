@@ -62,6 +62,8 @@ package struct RecentMachineDocument: APIObject {
     package var guestMemory: Double?
     package var packets: Double?
     package var droppedPackets: Double?
+    package var busiestInterface: Double?
+    package var limits: LimitsDocument?
     package var disks: [RecentDiskDocument]
 
     package static let schema: SchemaNotes = SchemaNotes(
@@ -78,6 +80,8 @@ package struct RecentMachineDocument: APIObject {
             Field("guestMemory", "The used part of its memory by the guest's own report, from 0 to 1."),
             Field("packets", "The packets per second that the guest received and sent."),
             Field("droppedPackets", "The packets per second that were dropped at its interfaces."),
+            Field("busiestInterface", "The bytes per second of its busiest interface, in the busier direction."),
+            Field("limits", "The limits in its vm.cfg; absent if there are none."),
             Field("disks", "The disks that the server counts."),
         ])
 
@@ -100,6 +104,7 @@ package struct RecentDiskDocument: APIObject {
     package var waitingRequests: Double?
     package var latencyMs: Double?
     package var isStalled: Bool
+    package var isAtLimit: Bool?
 
     package static let schema: SchemaNotes = SchemaNotes(
         "RecentDisk", "The load of a disk in the last minute.",
@@ -112,6 +117,7 @@ package struct RecentDiskDocument: APIObject {
             Field("waitingRequests", "The average number of requests that were in work."),
             Field("latencyMs", "The average time of a request, in milliseconds; absent without requests."),
             Field("isStalled", "Whether it had requests throughout the last 15 seconds, and finished none."),
+            Field("isAtLimit", "True if its requests wait under the machine's limit; absent otherwise."),
         ])
 
     package init(name: String, isStalled: Bool) {

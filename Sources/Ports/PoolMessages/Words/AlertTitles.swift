@@ -36,6 +36,7 @@ enum AlertTitles {
         {stuck?{stuck} cannot restart. |{off?{off} stayed off. |{stranded?{stranded} may be down. |{restarting?{restarting} will restart \
         soon. |{starting?{starting} will run again soon. }}}}}
         """,
+        .alertLimitsNotApplied: "A limit of {vms} is not in force",
         .alertMachinesDown: "{vms} cannot restart",
         .alertMachinesFailed: "{vms} {count>1?have|has} failed",
         .alertMachinesFrozen: "Protected machines were frozen on {servers}",

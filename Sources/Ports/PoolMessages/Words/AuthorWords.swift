@@ -2,6 +2,12 @@ import PoolModel
 
 /// The words of the messages about values that a manager or a user has set.
 enum AuthorWords {
+    private static let setting: String = """
+        {setting=cap?CPU cap (`cap`)|{setting=cpu_weight?CPU weight (`cpu_weight`)|{setting=disk_iops?limit `disk_iops`|\
+        {setting=disk_mib_per_second?limit `disk_mib_per_second`|{setting=vif_mbit_per_second?limit `vif_mbit_per_second`|\
+        {setting=protection?protection|preferred servers}}}}}}
+        """
+
     static let all: [Message: String] = [
         .backupLacksMedia: """
         The backup does not have these files, because they are in CD drives: {files}. Keep a copy of them.
@@ -20,8 +26,8 @@ enum AuthorWords {
         `manager`.
         """,
         .deletionNeedsManager: """
-        A manager has set the {setting=cap?CPU cap (`cap`)|{setting=protection?protection|preferred servers}} of virtual machine {vm}, so \
-        only a manager can delete the machine. => Ask someone with the role `manager`.
+        A manager has set the \(setting) of virtual machine {vm}, so only a manager can delete the machine. => Ask someone with the \
+        role `manager`.
         """,
         .guestRunsForMigration: """
         The paused virtual machine {vm} runs for a while, so that it can leave server {server} before its reboot. The pool pauses the \
@@ -58,11 +64,12 @@ enum AuthorWords {
         """,
         .ruleYieldsToManager: "A user had set the rule, and it contradicts a hard rule of a manager.",
         .savedCapApplied: """
-        Virtual machine {vm} has got the CPU cap that a manager has saved for it. The rest of its saved change still waits.
+        Virtual machine {vm} has got the {others>0?limits|CPU cap} that a manager has saved for it. The rest of its saved change still \
+        waits.
         """,
         .setByManager: """
-        A manager has set the {setting=cap?CPU cap (`cap`)|{setting=protection?protection|preferred servers}} of virtual machine {vm}, and \
-        only a manager can change that. => Keep the present value, or ask someone with the role `manager`.
+        A manager has set the \(setting) of virtual machine {vm}, and only a manager can change that. => Keep the present value, or \
+        ask someone with the role `manager`.
         """,
         .skippingDiskNeedsManager: """
         A tag that begins with `no-backup.` would leave a disk of virtual machine {vm} out of the backup plan "{plan}". Only a manager can \

@@ -78,6 +78,8 @@ package enum MachineText {
             "virtual CPUs", isMultiplying ? "\(needs.virtualCPUs), up to \(needs.maximumVirtualCPUs) while it runs" : "\(needs.virtualCPUs)"
         )
         ProcessorText.add(featuresOf: machine, to: &list)
+        list.add("limits", LimitText.parts(of: machine.limits))
+        list.add("limit not in force", machine.limitFault?.whole)
         list.add("boots from", devices?.bootOrder.map(bootDevices))
         list.add(
             "interfaces", devices?.interfaces ?? needs.interfaces.map { "\($0.bridge), \(QuantityText.rate(kilobits: $0.rateKbps))" })
@@ -133,6 +135,7 @@ package enum MachineText {
             changes.append("automatic start \(automaticStart(of: machine))")
         }
         if request.protect != nil, let protection = machine.protection { changes.append(ProtectionText.line(of: protection)) }
+        if request.limits != nil { changes.append(LimitText.summary(of: machine.limits)) }
         if let rules = request.addRules, !rules.isEmpty { changes.append("added to \(rules.joined(separator: ", "))") }
         if let rules = request.removeRules, !rules.isEmpty { changes.append("removed from \(rules.joined(separator: ", "))") }
         if request.memoryMiB != nil || request.virtualCPUs != nil, let saved = savedChange(of: machine) {

@@ -175,6 +175,11 @@ struct MachineHandlers: Handlers {
         change.virtualCPUs = now.virtualCPUs
         change.configuration = configuration?.change
         change.nextStart = edit?.later
+        change.limits = wanted.limits?.kinds ?? []
+        // A change with limits needs format 2. Before it, the server of a running guest might not apply them.
+        if machine.placement != nil, now.configuration != nil, let read: DomainConfiguration = configuration?.read {
+            change.limits += read.settings.limits.kinds(differingFrom: machine.limits).filter { wanted.limits?[$0] == nil }
+        }
         return (.machine(try References.machine(request), .change(change)), configuration?.read)
     }
 }

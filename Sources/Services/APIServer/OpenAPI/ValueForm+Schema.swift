@@ -64,7 +64,7 @@ extension ValueForm {
         case .tagValue: text(example: "web")
         case .ruleName: like(.serverName, example: "spread-web")
         // `KEY` or `KEY=VALUE`. The limit of the value is in bytes too.
-        case .managersValue: text(pattern: "^([a-z-]+|tag:[A-Za-z0-9._/-]{1,128})$", example: "preferred-servers")
+        case .managersValue: text(pattern: "^([a-z_-]+|tag:[A-Za-z0-9._/-]{1,128})$", example: "preferred-servers")
         case .tagSelector: text(pattern: "^[A-Za-z0-9._/-]{1,128}(=[\\s\\S]*)?$", example: "role=web")
         case .uuid:
             text(

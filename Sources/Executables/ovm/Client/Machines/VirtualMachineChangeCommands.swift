@@ -10,6 +10,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. To take away \
             more than half of the current memory, add --force. This is risky, because the guest may run out of memory.
 
+            The limits --cpu-cap, --cpu-weight, --disk-iops, --disk-rate and --nic-rate take effect within seconds, also while the virtual \
+            machine runs. If its server cannot apply one, `ovm vm show` and an alert name the cause.
+
             Use --preferred to restrict a virtual machine to certain servers. The machine never starts on other servers. To allow all \
             servers again, use --preferred "".
 
@@ -41,6 +44,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
               ovm vm set 'web*' --preferred alpha,beta
               ovm vm set db01 --start-order 1 --start-delay 30s
               ovm vm set db01 --protect on
+              ovm vm set test01 --cpu-cap 50 --disk-iops 500 --nic-rate 100
               ovm vm set 'test-*' --autostart off --protect off
               ovm vm set db01 --boot dc --maxmem 16G --on-crash restart
               ovm vm set db01 --memory 32G --at-next-start
@@ -79,6 +83,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     @OptionGroup var start: AutostartArguments
     @OptionGroup var configured: ConfiguredArguments
     @OptionGroup var hardware: GuestHardwareOptions
+    @OptionGroup var limits: LimitArguments
     @Flag(help: "Save the new size and hardware for the next stop or reboot.") var atNextStart = false
     @Flag(help: "Drop the change that was saved with --at-next-start.") var discardNextStart = false
     @Flag(name: .customLong("new-generation-id"), help: "Show the guest that its disks were set back without the pool. It must be off.")
@@ -93,7 +98,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let rules: [String] = (addRule + removeRule).flatMap(\.names)
         let hasChanges =
             isSized || !preferred.isEmpty || !rules.isEmpty || !start.isEmpty || !configured.isEmpty
-            || !hardware.isEmpty || discardNextStart || newGenerationID || !device.isEmpty
+            || !hardware.isEmpty || discardNextStart || newGenerationID || !device.isEmpty || limits.document != nil
         if owner != nil || group != nil {
             guard !atNextStart else { throw ValidationError("--owner and --group take effect at once. Omit --at-next-start.") }
             guard !hasChanges else {
@@ -118,6 +123,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         (request.firmware, request.os) = (hardware.firmware, hardware.os)
         request.protect = start.protect?.rawValue
         request.devices = device.values()
+        request.limits = limits.document
         request.cpu = configured.cpu?.rawValue
         (request.atNextStart, request.discardNextStart) = (atNextStart ? true : nil, discardNextStart ? true : nil)
         request.newGenerationID = newGenerationID ? true : nil

@@ -1,0 +1,48 @@
+package import AgentPorts
+import CXenLight
+package import PoolModel
+import ServerEnvironment
+import Synchronization
+
+extension XenHypervisor: LimitPort {
+    private static let limitTimeout: Duration = .seconds(5)
+
+    package func limitProcessors(of domain: UInt32, to limits: MachineLimits) async -> Message? {
+        let what: String = "set the cap and the weight of domain \(domain)"
+        do throws(HypervisorError) {
+            return try await look(what, on: processorLimiters, timeout: Self.limitTimeout) { context throws(XenFailure) in
+                try self.schedule(domain, limits, what, context)
+            }
+        } catch {
+            return .limitFailed(part: "CPUs", cause: Message.foreign(error.message))
+        }
+    }
+
+    private func schedule(_ domain: UInt32, _ limits: MachineLimits, _ what: String, _ context: XenContext) throws(XenFailure) -> Message? {
+        try requireOwnership(of: domain, what, context)
+        let scheduling: DomainScheduling = DomainScheduling(domain: domain, context: context, lock: schedulingLock)
+        // With another scheduler than credit or credit2, libxl would ignore the values and report success.
+        guard scheduling.cap() != nil else {
+            return limits[.cap] == nil && limits[.weight] == nil ? nil : Message.schedulerIgnoresLimit
+        }
+        var info = libxl_dominfo()
+        try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
+        let virtualCPUs: Int = Int(info.vcpu_max_id) + 1
+        library.libxl.libxl_dominfo_dispose(&info)
+        let cap: Int = MachineLimits.cap(limits[.cap] ?? 0, forAtMost: virtualCPUs)
+        try scheduling.set(cap: cap, weight: limits[.weight] ?? MachineLimits.usualWeight, what)
+        return nil
+    }
+
+    package func limitDisks(_ wanted: [DiskLimit]) async -> [UInt32: [Message]] {
+        do throws(CallEnd) {
+            return try await diskLimiters.run(timeout: Self.limitTimeout, slowness: Self.slowness, onSlow: { _ in }) {
+                self.diskThrottle.withLock { $0.keep(wanted) }
+            }
+        } catch {
+            let cause: Message = .foreign("Linux does not answer. Check the storage of this server (`ovm storage ls`).")
+            let fault: Message = .limitFailed(part: "disks", cause: cause)
+            return Dictionary(wanted.map { ($0.domain, [fault]) }) { first, _ in first }
+        }
+    }
+}
