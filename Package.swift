@@ -411,7 +411,7 @@ let testTargets: [Target] = [
         name: "EndToEndTests",
         dependencies: dependencies([
             "ovm", "APIClient", "PoolSetup", "PoolModel", "PoolMessages", "APIDocuments", "ServerEnvironment", "SimulatedHost",
-            "SQLiteStorage",
+            "SQLiteStorage", "AgentPorts",
             "OpenSSLTransport",
             "NIOCore",
             "NIOPosix",

@@ -35,6 +35,7 @@ private struct Scene {
     var usage: RecentUsageDocument {
         var measured = machine
         measured.disks = [disk]
+        measured.disks[0].isAtLimit = disk.reachedLimit(of: machine.limits) == nil ? nil : true
         let users = neighbours + [RepositoryUserDocument(.machine, 1, "web01", traffic: 2e6, operations: disk.operations)]
         var main = RecentRepositoryDocument(name: "main", traffic: users.reduce(0) { $0 + $1.traffic }, users: users)
         main.operations = disk.operations
@@ -104,6 +105,39 @@ struct DiagnosisTests {
         #expect(
             scene.diagnosis.summary == "Its disk xvda waits 40 ms for each request. \(words) causes 80 % of the traffic of repository main."
         )
+    }
+
+    @Test("a disk at its limit is named instead of its storage, and opens no alert")
+    func findsDiskLimit() {
+        var scene = Scene()
+        scene.machine.limits = LimitsDocument()
+        scene.machine.limits?.diskIOPS = 100
+        scene.setDisk(latency: 1, operations: 120)
+        let withoutWait = scene.causes
+        scene.setDisk(latency: 80, operations: 98)
+        let reached = scene.diagnosis
+        scene.setDisk(latency: 80, operations: 30)
+        let inBursts = scene.diagnosis
+        let waitsForStorage = scene.load.waitsForStorage
+        scene.machine.limits?.diskMiBPerSecond = 2
+
+        #expect(withoutWait.isEmpty && reached.findings.map(\.cause) == ["disk-limit"] && waitsForStorage != true)
+        #expect(reached.summary == "Its disk xvda is at its limit. The limit is 100 reads and 100 writes in a second.")
+        #expect(inBursts.summary.contains("That includes the wait under its limit."))
+        #expect(scene.diagnosis.summary == "Its disk xvda is at its limit. The limit is 2 MiB in a second.")
+    }
+
+    @Test("an interface counts only near its limit")
+    func findsInterfaceLimit() {
+        var scene = Scene()
+        scene.machine.busiestInterface = 1.1e6
+        let withoutLimit = scene.causes
+        scene.machine.limits = LimitsDocument()
+        scene.machine.limits?.interfaceMbps = 20
+        let below = scene.causes
+        scene.machine.limits?.interfaceMbps = 10
+
+        #expect(withoutLimit.isEmpty && below.isEmpty && scene.causes == ["interface-limit"])
     }
 
     @Test("many small neighbours count together")

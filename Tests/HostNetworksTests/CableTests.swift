@@ -27,6 +27,30 @@ struct CableTests {
         #expect(port.reaches(wire, with: legal) && wire.reaches(port, with: incoming))
     }
 
+    @Test("a limit drops the frames above it in both directions, until it is removed")
+    func limits() async throws {
+        let scene = try await Scene()
+        var filter = guest(1)
+        filter.megabitsPerSecond = 1
+        try await scene.agent().prepare([filter])
+        let port = try await scene.attach("vif1.0", filter)
+        let wire = try await scene.wire()
+        let padding = [UInt8](repeating: 0, count: 1_250 - legal.count)
+        /// The number of frames that pass before the first drop. A second of the limit has 100 of them.
+        func passing(of most: Int) -> [Int] {
+            [(port, wire, legal), (wire, port, incoming)].map { (from: Tap, to: Tap, frame: [UInt8]) -> Int in
+                (0..<most).first { _ in !from.reaches(to, with: frame + padding) } ?? most
+            }
+        }
+        let limited = passing(of: 100_000)
+
+        filter.megabitsPerSecond = nil
+        _ = try await scene.agent().watch([filter])
+
+        #expect(limited.allSatisfy { (95..<100_000).contains($0) }, "\(limited)")
+        #expect(passing(of: 1_000) == [1_000, 1_000])
+    }
+
     @Test("a port is closed until it is in its new bridge, and a new agent completes the move")
     func moves() async throws {
         let scene = try await Scene()

@@ -153,6 +153,19 @@ private final class Recorder: NetworkPort, SeedPort, HypervisorPort, PoolGateway
         #expect(interfaces[0].addresses[0].gateway?.description == "10.9.9.9")
     }
 
+    @Test("each port has the limit of its machine, and its VLANs have none of their own")
+    func limitsPorts() {
+        var machine = state.parts.machines[0]
+        machine.configuration = "name = 'web'; memory = 64; vif_mbit_per_second = 30"
+        machine.requirements.interfaces[1].settings.vlans = ["shop"]
+        var plan = GuestPlan(state)
+
+        let filters = machine.requirements.interfaces.compactMap { plan.filter(of: $0, machine) }
+
+        #expect(filters.map(\.megabitsPerSecond) == [30, 30, 30])
+        #expect(filters[1].vlans.values.map(\.megabitsPerSecond) == [nil])
+    }
+
     @Test("only one interface of a guest gets a gateway by DHCP: the first that has one and is plugged in")
     func givesOneDefaultRoute() throws {
         var machine = state.parts.machines[0]

@@ -77,6 +77,33 @@ struct UsageTests {
         #expect(scene.model.control(.load(domain: domain, load), now: scene.now) != nil)
     }
 
+    @Test("limits hold a planted load back until they are removed")
+    func limitsLoad() throws {
+        var scene = Scene()
+        let domain = try scene.runningDomain(7)
+        var load = SimulatedLoad()
+        load.running = 1
+        load.diskRequests = 400
+        load.diskBytes = 8 * 1_048_576
+        var limits = MachineLimits()
+        limits[.diskOperations] = 200
+        limits[.diskRate] = 2
+        let limit = SimulatedDiskLimit(try #require(DiskLimit(domain: domain, limits, disks: [], isEmulated: false)))
+        func sums(after controls: [SimulatedHostControl]) -> [Double?] {
+            for control in controls { #expect(scene.model.control(control, now: scene.now) == nil) }
+            _ = scene.elapse(10_000)
+            let planted = scene.model.usageDocuments(at: scene.now).first?.planted
+            return [planted?.running, planted?.waiting, planted?.diskRequests]
+        }
+
+        let limited = sums(after: [.load(domain: domain, load), .cap(domain: domain, 25), .limitDisks([limit])])
+        let cap = scene.model.usage(at: scene.now).first?.cap
+        let freed = sums(after: [.cap(domain: domain, nil), .limitDisks([])])
+
+        #expect(cap == 25 && limited == [2.5, 7.5, 1_000])
+        #expect(freed == [12.5, 7.5, 5_000])
+    }
+
     @Test("a load on the first CPU adds to its time and to the sum")
     func plantsLoadOnOne() throws {
         var scene = Scene()

@@ -28,7 +28,7 @@ export const WORDS = {
   diskMiBPerSecond: "limit of disk traffic", interfaceMbps: "limit of network traffic",
 };
 
-const LIMITS = /** @type {const} */ (["cpuCap", "cpuWeight", "diskIOPS", "diskMiBPerSecond", "interfaceMbps"]);
+const NO_LIMITS = { cpuCap: 0, cpuWeight: 0, diskIOPS: 0, diskMiBPerSecond: 0, interfaceMbps: 0 };
 
 /**
  * Whether the machine has a guest whose hardware cannot change.
@@ -48,7 +48,8 @@ export function valuesOf(machine, rules) {
   return {
     ...{ name, description, group, owner, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder },
     ...{ autostart, startOrder, startDelaySeconds, display: Boolean(asksForDisplay), onCrash: requirements.onCrash, cpu },
-    ...Object.fromEntries(LIMITS.map((limit) => [limit, machine.limits?.[limit] ?? 0])),
+    ...NO_LIMITS,
+    ...machine.limits,
     protect: machine.protection?.setting ?? "auto",
     preferredServers: [...machine.preferredServers].sort(),
     rules: rules.filter(({ machines }) => machines.includes(name)).map((rule) => rule.name).sort(),
@@ -157,7 +158,8 @@ export async function save(machine, former, { changed, now, later, losesMuch, ke
   // The pool takes only the whole list, and the form can be a moment behind.
   const preferredServers = changed.preferredServers
     && toggled((await get(path)).preferredServers, togglesOf(former.preferredServers, changed.preferredServers));
-  const limits = Object.fromEntries(LIMITS.map((limit) => [limit, changed[limit]]));
+  const { cpuCap, cpuWeight, diskIOPS, diskMiBPerSecond, interfaceMbps } = changed;
+  const limits = { cpuCap, cpuWeight, diskIOPS, diskMiBPerSecond, interfaceMbps };
   const direct = {
     limits: hasValues(limits) ? limits : undefined,
     ...settingsOf({ ...changed, preferredServers }, now),

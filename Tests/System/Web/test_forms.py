@@ -411,3 +411,17 @@ def test_an_account_expires(tab, pool):
     assert ("expiresAt" in account, account["seesWholePool"]) == (True, False)
     pool.run("account", "delete", "visitor")
     screen.check()
+
+
+def test_the_form_sets_and_removes_limits(tab, pool, machines):
+    machines.append("tight")
+    pool.run("vm", "create", "--file", "-", text='name = "tight"\ntype = "hvm"\nmemory = 64\n')
+    pool.run("vm", "set", "tight", "--cpu-cap", "50")
+    page = tab().open("vms/tight/edit")
+
+    page.get_by_label("CPU cap").fill("0")
+    page.get_by_label("Each disk, requests/s").fill("200")
+    page.get_by_role("button", name="Save").click()
+
+    expect(page.get_by_text("each disk 200 requests/s")).to_be_visible()
+    assert shown(pool, "vm", "show", "tight")["limits"] == {"diskIOPS": 200}
