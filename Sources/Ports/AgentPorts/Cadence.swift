@@ -1,3 +1,6 @@
+package import PoolModel
+import PoolStateMachine
+
 /// Lets the periodic duties of an agent wake at the same instants. Most of them find no work, so the wake-up is their main cost.
 package enum Cadence {
     private static let step = Duration.milliseconds(500)
@@ -10,6 +13,18 @@ package enum Cadence {
         let deadline = origin + end(of: time, after: ContinuousClock.now - origin)
         do { try await ContinuousClock().sleep(until: deadline) } catch { return false }
         return true
+    }
+
+    /// Waits as `wait(_:)` does. An idle duty then sleeps until the pool's state changes, or until the time for a review has passed.
+    ///
+    /// - Parameter idleAt: the index of the state in which the duty has no work. Nil if it has work, or does not know.
+    package static func wait(_ time: Duration, idleAt: LogIndex?, in pool: any PoolGateway, review: Duration = .seconds(30)) async -> Bool {
+        guard await wait(time) else { return false }
+        guard let idleAt, case .value(let index, _) = await pool.read(.stale, { state, _ in state.appliedIndex }), index == idleAt else {
+            return true
+        }
+        await pool.appliedIndexes().change(from: idleAt, within: review)
+        return !Task.isCancelled
     }
 
     /// The end of a wait that begins at `passed`. Both count from the origin.

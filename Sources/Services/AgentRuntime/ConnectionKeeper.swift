@@ -22,7 +22,8 @@ package struct ConnectionKeeper: Sendable {
     /// Runs until the task is cancelled.
     package func run(beside loop: AgentLoop) async {
         var known = ConnectionFacts()
-        while await Cadence.wait(Self.pause) {
+        var idleAt: LogIndex?
+        while await Cadence.wait(Self.pause, idleAt: idleAt, in: loop) {
             let read = await loop.read(.stale) { state, context -> [StorageConnection] in
                 // After a start, the state is that of an old snapshot. It would end the connections that were added since.
                 state.appliedIndex < storedIndex && context.age == nil ? stored : state.storageConnections
@@ -31,6 +32,8 @@ package struct ConnectionKeeper: Sendable {
             let facts = storage.connectionFacts()
             if facts != known { loop.refreshFacts() }
             known = facts
+            idleAt = nil
+            if case .value(let wanted, let context) = read, wanted.isEmpty, facts.reports.isEmpty { idleAt = context.index }
         }
     }
 }

@@ -64,6 +64,7 @@ package actor AlertDuty: AlertPort {
     /// The losses that this server saw when it last had a master.
     private var losses: (subjects: [String], seen: MonotonicInstant) = ([], .zero)
     private var room: (lack: Message?, checked: MonotonicInstant)?
+    private var search: StartSearch?
     private var lostMajority: LostMajority
     private var lines: [AlertChannel: Line] = [:]
 
@@ -123,22 +124,26 @@ package actor AlertDuty: AlertPort {
         let ends = certificates()
         let crashes = CrashRecord.recentCrashes(in: directory.crashFile)
         let recent = room.flatMap { now.monotonic - $0.checked < Self.roomInterval ? $0 : nil }
-        let read = await pool.read(.stale) { [loadWatch] state, context in
-            let (causes, isMaster) = (AlertCauses(state, at: now.wall), context.mastership.isMaster)
+        let read = await pool.read(.stale) { [loadWatch, former = search] state, context in
+            // Without a master, the state shows this server's own view, which changes at the same index.
+            let isSettled: Bool = context.mastership.master != nil && context.age ?? Self.mostAge < Self.mostAge
+            let search: StartSearch? = isSettled && context.voters.contains(server) ? StartSearch(state, after: former) : nil
+            let (causes, isMaster) = (AlertCauses(state, at: now.wall, search: search), context.mastership.isMaster)
             let room = isMaster ? recent ?? (state.roomForOneFailure().message, now.monotonic) : nil
             var findings: [AlertFinding] = causes.of(server, certificateEnd: ends.server, crashes: crashes)
             if isMaster { findings += causes.ofPool(lackOfRoom: room?.lack, authorityEnd: ends.authority) + loadWatch.findings(in: state) }
             let losses: [String] = !isMaster && context.voters.contains(server) ? causes.subjectsOfLosses : []
             return (
                 losses: losses, findings: findings, alerts: causes.alerts(watchedBy: server, isMaster: isMaster), room: room,
-                channels: state.alerts.settings.channels
+                channels: state.alerts.settings.channels, search: search, hasMaster: isSettled
             )
         }
         guard case .value(let seen, let context) = read, !context.isStopping else { return }
         room = seen.room
+        search = seen.search
         // Another master counts the minutes now. During an election the counts stay.
         if let master: ServerID = context.mastership.master, master != server { loadWatch = LoadWatch() }
-        let hasMaster = context.mastership.master != nil && context.age ?? Self.mostAge < Self.mostAge
+        let hasMaster: Bool = seen.hasMaster
         changeOwnAlert { $0.follow(hasMaster: hasMaster, channels: seen.channels, at: now) }
         if hasMaster { losses = (subjects: seen.losses, seen: now.monotonic) }
         // The hold times outlast an election. After a longer time without a master, the causes may be gone.

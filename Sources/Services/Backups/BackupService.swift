@@ -49,10 +49,18 @@ package actor BackupService: BackupPort {
             var worked = Duration.zero
             while true {
                 // A large pool needs longer for a look at all machines, and gets longer pauses.
-                guard await Cadence.wait(min(max(.milliseconds(500), worked * 4), .seconds(5))) else { return }
+                guard await rest(for: min(max(.milliseconds(500), worked * 4), .seconds(5))) else { return }
                 worked = await ContinuousClock().measure { await proposeDue() }
             }
         }
+    }
+
+    /// Without a target, only a change of the state can bring work.
+    private func rest(for pause: Duration) async -> Bool {
+        guard let pool else { return await Cadence.wait(pause) }
+        let read: GatewayRead<LogIndex?> = await pool.read(.stale) { state, _ in state.backups.targets.isEmpty ? state.appliedIndex : nil }
+        guard case .value(let idleAt, _) = read else { return await Cadence.wait(pause) }
+        return await Cadence.wait(pause, idleAt: idleAt, in: pool)
     }
 
     private func read() async -> (state: PoolState, context: AnswerContext)? {

@@ -38,6 +38,7 @@ package actor AddressKeeper {
     private var tenure: Tenure?
     /// The report that the pool's state lacks.
     private(set) var unreported: AddressReport?
+    private let newReports = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     package init(on server: ServerID, host: any AddressPort, listener: any AddressListenerPort, log: Logger) {
         self.server = server
@@ -58,18 +59,22 @@ package actor AddressKeeper {
     private func follow(_ pool: any PoolGateway) async {
         var due = ContinuousClock.now
         var hasAddress = false
-        while await Cadence.wait(hasAddress ? Self.pause : Self.idlePause) {
+        var idleAt: LogIndex?
+        while await Cadence.wait(hasAddress ? Self.pause : Self.idlePause, idleAt: idleAt, in: pool) {
+            idleAt = nil
             let read = await pool.read(.stale) { [server, secrets = pool.secrets] state, context in
                 (
                     plan: Self.plan(state, context).flatMap { secrets.opened($0) },
-                    name: state.servers[server]?.name.text ?? server.description
+                    name: state.servers[server]?.name.text ?? server.description,
+                    isIdle: state.settings.address == nil
                 )
             }
-            guard case .value(let seen, _) = read else {
+            guard case .value(let seen, let context) = read else {
                 await release()
                 continue
             }
             hasAddress = seen.plan != nil
+            if seen.isIdle, tenure == nil { idleAt = context.index }
             // The request that has changed the address may have come through it, and needs its answer.
             if let tenure, tenure.report.address != seen.plan?.address { _ = await Cadence.wait(Self.round) }
             guard tenure == nil || seen.plan?.server != server || ContinuousClock.now >= due else { continue }
@@ -84,10 +89,11 @@ package actor AddressKeeper {
     }
 
     private func report(to pool: any PoolGateway) async {
-        while await Cadence.wait(Self.round) {
-            guard let report = unreported else { continue }
-            _ = await pool.write(.addressReported(report), principal: .server(server), reason: "", idempotency: nil, expected: nil)
-            if unreported == report { unreported = nil }
+        for await _ in newReports.stream {
+            while await Cadence.wait(Self.round), let report = unreported {
+                _ = await pool.write(.addressReported(report), principal: .server(server), reason: "", idempotency: nil, expected: nil)
+                if unreported == report { unreported = nil }
+            }
         }
     }
 
@@ -115,6 +121,7 @@ package actor AddressKeeper {
         next.report.fault = (failure ?? next.conflict)?.message(about: plan.address, on: name).bounded
         tenure = next
         unreported = next.report == plan.report ? nil : next.report
+        if unreported != nil { newReports.continuation.yield() }
     }
 
     /// A move must not wait for a probe. But the probe must come before the alert of a lasting conflict ends.

@@ -10,8 +10,8 @@ package actor NetworkKeeper {
     private static let pause = Duration.milliseconds(500)
     /// The pauses after which it looks at the devices again, although the plan is the same.
     private static let pausesOfReview = 4
-    /// The same in a pool without networks. The look can then find only leftovers.
-    private static let pausesWithoutNetworks = 30
+    /// The time after which it does that in a pool without networks. The look can then find only leftovers.
+    private static let reviewWithoutNetworks: Duration = .seconds(15)
     /// The time in which the switches and the peers show that a new device has cut this server off.
     private static let settling = Duration.seconds(2)
 
@@ -44,12 +44,16 @@ package actor NetworkKeeper {
     /// - Parameter onChange: called when `offering` has another result.
     package func run(in pool: any PoolGateway, onChange: @Sendable () -> Void) async {
         var (kept, pauses) = (NetworkPlan?.none, 0)
+        var keptAt: ContinuousClock.Instant = .now
+        var idleAt: LogIndex?
         repeat {
             let server = server
             let read = await pool.read(kept == nil ? .linearizable : .stale) { state, _ in NetworkPlan(of: server, state) }
-            guard case .value(let plan, _) = read else { continue }
+            guard case .value(let plan, let context) = read else { continue }
             pauses += 1
-            guard plan != kept || pauses >= (plan.networks.isEmpty ? Self.pausesWithoutNetworks : Self.pausesOfReview) else { continue }
+            idleAt = plan.networks.isEmpty ? context.index : nil
+            let isReviewDue: Bool = idleAt == nil ? pauses >= Self.pausesOfReview : keptAt + Self.reviewWithoutNetworks <= .now
+            guard plan != kept || isReviewDue else { continue }
             let before = states
             let formerKey: [UInt8] = tunnelKey
             tunnelKey = await host.tunnelKey() ?? formerKey
@@ -59,6 +63,7 @@ package actor NetworkKeeper {
             let wasConnected = hasNewVLAN ? await Self.isConnected(pool) : false
             let new = await keep(plan)
             (kept, pauses) = (plan, 0)
+            keptAt = .now
             if states != before || tunnelKey != formerKey { onChange() }
             guard wasConnected, !new.isEmpty, await Cadence.wait(Self.settling), await !Self.isConnected(pool),
                 await !Self.isConnected(pool), !Task.isCancelled
@@ -66,7 +71,7 @@ package actor NetworkKeeper {
             withdrawn.formUnion(new)
             _ = await keep(plan)
             onChange()
-        } while await Cadence.wait(Self.pause)
+        } while await Cadence.wait(Self.pause, idleAt: idleAt, in: pool, review: Self.reviewWithoutNetworks)
     }
 
     /// - Returns: the networks for which a device was put on a card.

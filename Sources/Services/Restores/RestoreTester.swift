@@ -16,6 +16,7 @@ package struct RestoreTester: Sendable {
     private static let planPause = Duration.seconds(5)
 
     private let server: ServerID
+    private let gateway: any PoolGateway
     private let pool: PoolAccess
     private let backups: any BackupPort
     private let consoles: any ConsolePort
@@ -28,6 +29,7 @@ package struct RestoreTester: Sendable {
         guests: any CapturePort, clock: any ClockPort, review: HypervisorReview
     ) {
         self.server = server
+        gateway = pool
         self.pool = PoolAccess(pool, archive)
         self.backups = backups
         self.consoles = consoles
@@ -41,14 +43,16 @@ package struct RestoreTester: Sendable {
         await withDiscardingTaskGroup { group in
             group.addTask {
                 var began: [TaskID: MonotonicInstant] = [:]
-                while await Cadence.wait(Self.watchPause) { await watch(&began) }
+                var idleAt: LogIndex?
+                while await Cadence.wait(Self.watchPause, idleAt: idleAt, in: gateway) { idleAt = await watch(&began) }
             }
             group.addTask { while await Cadence.wait(Self.planPause) { await beginDueTest() } }
         }
     }
 
     /// - Parameter began: the times at which this server first saw each copy.
-    private func watch(_ began: inout [TaskID: MonotonicInstant]) async {
+    /// - Returns: the index of the state, if it has no copy for this server to watch.
+    private func watch(_ began: inout [TaskID: MonotonicInstant]) async -> LogIndex? {
         let read = await pool.read(.stale, seenBy: .everything) { [server] state, _ in
             state.restoreJobs.compactMap { job -> (task: TaskID, copy: VirtualMachine, probe: RestoreProbe, pool: PoolID)? in
                 guard job.step == .booting, case .test(_, _, let probe) = job.purpose, let copy = state.machine(job.machine),
@@ -57,7 +61,7 @@ package struct RestoreTester: Sendable {
                 return (job.id, copy, probe, pool)
             }
         }
-        guard case .value(let tests, _) = read else { return }
+        guard case .value(let tests, let context) = read else { return nil }
         began = Dictionary(uniqueKeysWithValues: tests.map { ($0.task, began[$0.task] ?? clock.now().monotonic) })
         for (task, copy, probe, id) in tests {
             var (isAlive, obstacle) = (false, Message.empty)
@@ -72,6 +76,7 @@ package struct RestoreTester: Sendable {
             let failure = Message.restoreTestTimedOut(seconds: probe.timeoutSeconds, text: probe.consoleText, cause: obstacle)
             _ = await propose(.restore(.reportTest(task, server: server, failure: isAlive ? nil : failure)))
         }
+        return tests.isEmpty ? context.index : nil
     }
 
     /// A master that is a witness cannot open the targets, so the first other server stands in for it.

@@ -22,7 +22,7 @@ private final class DomainWatch: Sendable {
     private let isOver = Mutex(false)
 
     /// The time between two checks whether somebody still listens.
-    private static let timeoutMilliseconds: Int32 = 1_000
+    private static let timeoutMilliseconds: Int32 = 60_000
 
     init(_ library: XenLibrary, _ continuation: AsyncStream<Void>.Continuation) {
         self.library = library
@@ -41,7 +41,7 @@ private final class DomainWatch: Sendable {
             follow()
             // xenstored never restarts on a running Xen, so a broken connection is very rare. The agent polls in the meantime.
             continuation.yield()
-            usleep(UInt32(Self.timeoutMilliseconds) * 1_000)
+            sleep(1)
         }
         continuation.finish()
     }

@@ -12,9 +12,13 @@ package struct AlertCauses {
 
     private let state: PoolState
     private let time: PoolTime
+    private let search: StartSearch?
 
-    /// - Parameter time: the present time. The pool's own time stands still while nothing changes.
-    package init(_ state: PoolState, at time: PoolTime) {
+    /// - Parameters:
+    ///   - time: the present time. The pool's own time stands still while nothing changes.
+    ///   - search: spares a new one if it belongs to this state.
+    package init(_ state: PoolState, at time: PoolTime, search: StartSearch? = nil) {
+        self.search = search
         self.state = state
         self.time = time
     }
@@ -25,7 +29,7 @@ package struct AlertCauses {
     ///   - lackOfRoom: the message of a recent check for room for one failure. Nil if there was room.
     ///   - authorityEnd: the end of the certificate of the pool's authority.
     package func ofPool(lackOfRoom: Message?, authorityEnd: PoolTime) -> [AlertFinding] {
-        let roots = AlertRoots(state, at: time)
+        let roots = AlertRoots(state, at: time, search: search)
         let others = [
             Self.failedRestoreTests(roots), room(lackOfRoom, roots), failedReboot, webCertificate, authority(ending: authorityEnd), secrets,
             clock, state.addressFinding, NewerDescriptions.finding(state), UserDiskPaths(state).finding,
@@ -42,7 +46,7 @@ package struct AlertCauses {
 
     /// The subjects of the lost servers, repositories and guests. A voter counts their hold times, because it may be the next master.
     package var subjectsOfLosses: [String] {
-        let roots = AlertRoots(state, at: time)
+        let roots = AlertRoots(state, at: time, search: search)
         let findings = roots.servers.findings + roots.storage.findings + MachineTroubles(roots: roots, time: time).losses
         return findings.filter { $0.hold != nil }.map(\.cause.subject)
     }

@@ -9,9 +9,9 @@ struct AlertRoots {
     let servers: LostServers
     let storage: LostRepositories
 
-    init(_ state: PoolState, at time: PoolTime) {
+    init(_ state: PoolState, at time: PoolTime, search: StartSearch? = nil) {
         self.state = state
-        starts = StuckStarts(state)
+        starts = StuckStarts(state, StartSearch(state, after: search))
         let fences = state.events(of: .serverFenced, within: Self.fenceMemory, before: time)
         storage = LostRepositories(state, fences: fences)
         servers = LostServers(state, starts, storage, fences: fences, at: time)

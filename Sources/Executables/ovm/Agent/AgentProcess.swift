@@ -276,8 +276,10 @@ struct AgentProcess {
     /// Copies the server's name from the pool to agent.json. Errors that come before the pool's state is read name the server by that file.
     private func followName(of configuration: AgentConfiguration, _ pool: any PoolGateway) async {
         var known = configuration.name
-        while await Cadence.wait(.seconds(2)) {
+        var idleAt: LogIndex?
+        while await Cadence.wait(.seconds(2), idleAt: idleAt, in: pool) {
             let read = await pool.read(.stale) { state, _ in state.servers[ServerID(configuration.server)]?.name.text }
+            if case .value(_, let context) = read { idleAt = context.index }
             guard case .value(let name?, _) = read, name != known else { continue }
             known = name
             do {

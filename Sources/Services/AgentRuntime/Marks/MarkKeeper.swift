@@ -28,11 +28,14 @@ actor MarkKeeper {
     /// Runs until the task is cancelled.
     func follow() async {
         await withDiscardingTaskGroup { group in
-            while await Cadence.wait(.seconds(1)) {
+            while await Cadence.wait(.seconds(1), idleAt: idleAt, in: pool) {
                 for id in await due() { group.addTask { await self.tend(id) } }
             }
         }
     }
+
+    /// The index of a state in which this server keeps no mark.
+    private var idleAt: LogIndex? { known?.situations.isEmpty == true ? known?.index : nil }
 
     /// The repositories at which the server should look now.
     func due() async -> [RepositoryID] {

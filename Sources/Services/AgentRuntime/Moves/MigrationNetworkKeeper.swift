@@ -65,17 +65,19 @@ package final class MigrationNetworkKeeper: Sendable {
         var kept: Plan? = storedPlan
         var isCurrent: Bool = false
         var rounds: Int = 0
+        var idleAt: LogIndex?
         if await keep(kept, probesAll: false) { onChange() }
         repeat {
             rounds += 1
             // The applied state can be older than the stored one, until the agent has caught up.
             let read: GatewayRead<Plan?> = await pool.read(isCurrent ? .stale : .linearizable) { state, _ in Plan(of: server, state) }
-            guard case .value(let plan, _) = read else { continue }
+            guard case .value(let plan, let context) = read else { continue }
             isCurrent = true
+            idleAt = plan == nil ? context.index : nil
             guard plan != kept || (plan != nil && rounds.isMultiple(of: Self.roundsOfReview)) else { continue }
             kept = plan
             if await keep(plan, probesAll: rounds.isMultiple(of: Self.roundsOfFullProbe)) { onChange() }
-        } while await Cadence.wait(.seconds(1))
+        } while await Cadence.wait(.seconds(1), idleAt: idleAt, in: pool)
     }
 
     /// - Returns: whether the report has changed.
