@@ -16,6 +16,10 @@ extension WatchedPool {
         loadWatch = LoadWatch()
     }
 
+    fileprivate mutating func loseRepository() {
+        for server in scene.state.activeServers { storage.see(by: server.id, isSeen: false) }
+    }
+
     /// Lets a day pass, after which the repository has this use.
     fileprivate mutating func passDay(percent: Int) {
         use(percent: percent)
@@ -46,7 +50,7 @@ struct LoadAlertTests {
 
     @Test("a wait opens an alert after ten minutes in a row, and a wait that comes and goes sends nothing more")
     func holds() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         let web = try pool.scene.runMachine(on: PoolScene.one)
         let waiting = [web: load(waitsForProcessors: true)]
 
@@ -69,7 +73,7 @@ struct LoadAlertTests {
 
     @Test("a slow repository is one alert, and machines that join one by one cause one further message")
     func hasOneAlert() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         var loads: [VirtualMachineID: MachineLoad] = [:]
 
         for number in 0..<20 {
@@ -84,7 +88,7 @@ struct LoadAlertTests {
 
     @Test("an alert outlasts a new master and missing measurements, and ends with a stop of its machine")
     func survives() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         let web = try pool.scene.runMachine(on: PoolScene.one)
         pool.pass(minutes: 10, [web: load(slow: pool.storage.main)])
         let index = pool.scene.state.appliedIndex
@@ -103,9 +107,9 @@ struct LoadAlertTests {
 
     @Test("the machines of a lost repository open no alert about slow storage")
     func yieldsToRoot() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         let web = try pool.runWithDisk("web")
-        pool.storage.see(by: PoolScene.one, isSeen: false)
+        pool.loseRepository()
 
         pool.pass(minutes: 12, [web: load(slow: pool.storage.main)])
 
@@ -114,7 +118,7 @@ struct LoadAlertTests {
 
     @Test("a pool that may have a master of 0.1.0 has no such alert, and takes no note")
     func needsFormat() throws {
-        var pool = try WatchedPool(servers: 1, format: 1)
+        var pool = try WatchedPool(format: 1)
         let web = try pool.scene.runMachine(on: PoolScene.one)
 
         pool.pass(minutes: 12, [web: load(waitsForProcessors: true)])
@@ -124,7 +128,7 @@ struct LoadAlertTests {
 
     @Test("a threshold has the selected machines above its limit, and its alert ends with a change of it")
     func followsThreshold() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         let ids = try ["hot", "cool", "other"].map { try pool.scene.runMachine($0, on: PoolScene.one) }
         for id in ids.prefix(2) { try pool.scene.tag(id, "env", "prod") }
         var busy = try threshold(.processorUse, above: 90, minutes: 3)
@@ -148,7 +152,7 @@ struct LoadAlertTests {
 
     @Test("an old snapshot of a machine that is off opens an alert without a measurement")
     func findsOldSnapshot() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         let volume = try pool.storage.makeVolume("disk")
         let definition = try StorageScene.machine("web", disks: [MachineDisk(pool.scene.state.path(of: volume))])
         pool.scene.apply(.createMachine(definition))
@@ -200,7 +204,7 @@ struct LoadAlertTests {
             ([60, 64, 68, 72, 60, 64, 68, 72], false),
         ] as [([Int], Bool)])
     func predicts(percents: [Int], fillsUp: Bool) throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
 
         for percent in percents { pool.passDay(percent: percent) }
 
@@ -209,14 +213,14 @@ struct LoadAlertTests {
 
     @Test("the prediction outlasts a new master, a lost repository and a little more room")
     func keepsPrediction() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         for percent in stride(from: 40, through: 61, by: 3) { pool.passDay(percent: percent) }
         let alert = try #require(pool.scene.state.alerts.open.first)
         func isOpen() -> Bool { pool.scene.state.alerts.open.contains { $0.id == alert.id } }
         #expect(alert.cause.message == .alertRepositoryFillsUp(repository: "main", growth: Mebibytes(3_072), days: 13))
 
         pool.changeMaster()
-        pool.storage.see(by: PoolScene.one, isSeen: false)
+        pool.loseRepository()
         pool.pass(900, step: 300)
         pool.use(percent: 45)
         pool.pass(900, step: 300)
@@ -229,7 +233,7 @@ struct LoadAlertTests {
 
     @Test("a note is due once a day, waits for a job in the repository, and replaces those of a clock that was ahead")
     func notesDaily() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         func isDue(inDays days: Int64) -> Bool {
             pool.scene.state.isSpaceNoteDue(at: PoolTime(milliseconds: pool.scene.clock + days * 86_400_000))
         }
@@ -248,7 +252,7 @@ struct LoadAlertTests {
 
     @Test("a disk that reports its failure opens an alert")
     func findsFailingDisk() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
 
         try pool.fail(FailedChecks(codes: ["disk-failing"]), on: try #require(pool.scene.state.activeServers.first))
         pool.pass(minutes: 2)
