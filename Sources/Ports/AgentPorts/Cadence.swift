@@ -1,3 +1,4 @@
+import AgentCore
 package import PoolModel
 import PoolStateMachine
 

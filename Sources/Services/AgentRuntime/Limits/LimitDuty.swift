@@ -50,7 +50,6 @@ package struct LimitDuty: Sendable {
     private func follow(_ pool: any PoolGateway, send: (PoolCommand) -> Void) async {
         var guests: Guests = stored
         var keeper: LimitKeeper = keeper
-        var entries: AsyncStream<LogIndex>.Iterator = pool.appliedIndexes().makeAsyncIterator()
         repeat {
             let read = await pool.read(.stale) { [server, former = guests] state, _ -> Guests? in
                 state.appliedIndex > former.index ? Guests(on: server, state, after: former.all) : nil
@@ -60,7 +59,6 @@ package struct LimitDuty: Sendable {
                 guard let session: SessionNumber = guests.session else { break }
                 send(.observed(report.machine, server: server, session: session, epoch: report.epoch, .limited(fault: report.fault)))
             }
-            if keeper.isIdle, await entries.next() == nil { return }
-        } while await Cadence.wait(Self.pause)
+        } while await Cadence.wait(Self.pause, idleAt: keeper.isIdle ? guests.index : nil, in: pool)
     }
 }
