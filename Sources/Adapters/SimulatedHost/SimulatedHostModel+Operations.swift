@@ -1,4 +1,5 @@
 import AgentCore
+import AgentPorts
 package import PoolModel
 
 extension SimulatedHostModel {
