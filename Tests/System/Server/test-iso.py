@@ -22,18 +22,22 @@ import subprocess
 import sys
 import tempfile
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
-from computers import PASSWORD, Client, Computer, slow_time
+from computers import EPOCH, PASSWORD, SLOWDOWN, Client, Computer, slow_time
 from servers import HERE, expect, free_port, run, step, until
 from time_server import serve_time
 
 PARTS = ["found", "join", "guest", "questions", "browser", "self_test"]
-MIRROR_PARTS = ["install_mirrors", "migrate", "add_storage", "self_test", "lose_disks"]
+MIRROR_PARTS = ["install_mirrors", "add_witness", "migrate", "add_storage", "self_test", "lose_disks"]
 CHECKS = {"server", "start", "reach", "repository", "migration", "disk", "snapshot", "backup", "cleanup"}
 FILER = "10.77.0.10"
+WITNESS = "10.77.0.11"
 VLAN = 20
 # The default timeouts are too short for an emulated CPU.
-SLOW_ELECTIONS = """sed -i '1a "timing": {"heartbeatMilliseconds": 1000, "electionMilliseconds": 8000},' /var/lib/ovm/agent.json"""
+TIMING = {"heartbeatMilliseconds": 1000, "electionMilliseconds": 8000}
+SLOW_ELECTIONS = f"""sed -i '1a "timing": {json.dumps(TIMING)},' /var/lib/ovm/agent.json"""
+DAMAGED_TOKEN = "ovm1." + "x" * 160
 
 
 def cable(name, switch="switch", mtu=1500):
@@ -88,7 +92,8 @@ class Test:
         run("mount", "-t", "tmpfs", "run", "/run")
         run("ip", "-batch", "-", text=f"""link set lo up
             link add switch address 52:54:00:77:00:10 up type bridge
-            address add {FILER}/24 dev switch\n""")
+            address add {FILER}/24 dev switch
+            address add {WITNESS}/24 dev switch\n""")
         serve_time(FILER, slow_time)
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", work / "key")
         self.site = {"ssh_keys": [(work / "key.pub").read_text().strip()], "ntp": [FILER]}
@@ -126,13 +131,18 @@ class Test:
 
         until(f"{count} servers", lambda: reachable() == [True] * count, pause=10)
 
-    def fetches_token(self, server, password):
-        answers = {"Address of a server": self.first.ip, f"{self.key}.*type yes": "yes", "Name:": "admin", "Password:": password}
+    def fetches_token(self, server, member, password):
+        answers = {"Address of a server": member.ip, f"{self.key}.*type yes": "yes", "Name:": "admin", "Password:": password}
         for question, text in answers.items():
             if server.shows(f"{question}|(tries again)")[1]:
                 return False
             server.press(f"{text}\n")
         return not server.shows("Joining the pool|(tries again)")[1]
+
+    def join_with_login(self, server, member):
+        # An emulated computer can exceed the time limits of the client.
+        expect(any(self.fetches_token(server, member, PASSWORD) for _ in range(4)), True)
+        self.check_banner(server)
 
     def found(self):
         server = self.first
@@ -198,10 +208,8 @@ class Test:
         with step(server.name, "it joins as a witness with the login of the administrator, after a wrong password"):
             server.media = []
             server.switch_on()
-            expect(self.fetches_token(server, "a typing error"), False)
-            # An emulated computer can exceed the time limits of the client.
-            expect(any(self.fetches_token(server, PASSWORD) for _ in range(4)), True)
-            self.check_banner(server)
+            expect(self.fetches_token(server, self.first, "a typing error"), False)
+            self.join_with_login(server, self.first)
         with step(server.name, "root logs in on the console"):
             server.press("root\n")
             server.answer("Password:", PASSWORD)
@@ -214,22 +222,26 @@ class Test:
     def install_mirror(self, number, has_uefi, **pool):
         cables = [cable(f"port{number}"), cable(f"quick{number}", "quick", 9000)]
         server = Computer(number, self.work, self.first.media[0], cables, has_uefi, disks=2)
-        with step(server.name, f"{'UEFI' if has_uefi else 'BIOS'} installs a mirror and a second network, and the server is sound"):
+        with step(server.name, f"{'UEFI' if has_uefi else 'BIOS'} installs a mirror and a second network"):
             first, second = server.cards
             server.insert_answers(mirror_disk=f"DISK-{server.name}-2", cards=[first], second_cards=[second],
                                   second_address=f"10.78.0.{number}/24", second_mtu=9000, **self.site, **pool)
             server.switch_on()
             server.await_installation()
-            # With BIOS, the forgotten CDs must find the label of the mirror.
-            server.media = [] if has_uefi else server.media
-            server.switch_on()
-            key = self.check_banner(server)
-            # The first sync would take the emulated CPU.
-            self.shell(server, f"sysctl dev.raid.speed_limit_max=1000; {SLOW_ELECTIONS}; systemctl restart ovm-agent")
-            until("the agent", lambda: self.shell(server, "ovm pool status"))
+        # With BIOS, the forgotten CDs must find the label of the mirror.
+        server.media = [] if has_uefi else server.media
+        server.switch_on()
+        return server
+
+    def prepare_mirror(self, server):
+        # The first sync would take the emulated CPU.
+        self.shell(server, f"sysctl dev.raid.speed_limit_max=1000; {SLOW_ELECTIONS}; systemctl restart ovm-agent")
+        until("the agent", lambda: self.shell(server, "ovm pool status"))
+
+    def check_mirror(self, server):
+        with step(server.name, "the server is sound, and its mirrors are whole"):
             self.check_server(server)
             expect(self.missing_disks(server), "0\n0\n")
-        return server, key
 
     def missing_disks(self, server):
         return self.shell(server, "findmnt --source /dev/md1 --mountpoint /OVS >/dev/null; cat /sys/block/md[01]/md/degraded")
@@ -247,12 +259,50 @@ class Test:
         expect(self.shell(server, "cat /sys/hypervisor/type") + self.missing_disks(server), "xen\n1\n1\n")
         expect(self.shell(server, "timedatectl show --value --property=NTPSynchronized"), "yes\n")
 
+    def found_on_mirror(self):
+        server = self.install_mirror(4, False, pool="test")
+        with step(server.name, "it boots from the mirror, and founds a pool"):
+            self.key = self.check_banner(server)
+            self.prepare_mirror(server)
+            self.client = until("the login", lambda: Client(self.program, self.work, server.ip, self.key))
+        return server
+
+    def fail_to_join_on_mirror(self):
+        server = self.install_mirror(5, True, token=DAMAGED_TOKEN)
+        with step(server.name, "it boots from the mirror, and asks again because of a damaged token"):
+            for question, text in {"Press Enter to change": "", "your choice": 2, "Name of this server": ""}.items():
+                server.answer(question, text)
+        return server
+
     def install_mirrors(self):
         run("ip", "link", "add", "quick", "mtu", 9000, "up", "type", "bridge")
-        bios, key = self.install_mirror(4, False, pool="test")
-        self.client = until("the login", lambda: Client(self.program, self.work, bios.ip, key))
-        uefi, _ = self.install_mirror(5, True, token=self.client("pool", "token", "create").strip())
-        self.mirrored = [bios, uefi]
+        # The second server needs the pool only after its boot, so both are installed at once.
+        with ThreadPoolExecutor() as workers:
+            works = [workers.submit(self.found_on_mirror), workers.submit(self.fail_to_join_on_mirror)]
+            bios, uefi = self.mirrored = [work.result() for work in works]
+            first_check = workers.submit(self.check_mirror, bios)
+            with step(uefi.name, "it joins with the login of the administrator"):
+                self.join_with_login(uefi, bios)
+                self.prepare_mirror(uefi)
+            self.check_mirror(uefi)
+            first_check.result()
+
+    def add_witness(self):
+        """A third emulated computer would take the time of the other two."""
+        with step("witness", "a witness on this computer joins, with the slow clock of the servers"):
+            library = self.work / "slow-clock.so"
+            run("gcc", "-shared", "-fPIC", f"-DSLOWDOWN={SLOWDOWN}", f"-DEPOCH={int(EPOCH * 1e9)}", "-o", library,
+                HERE / "../XenLab/Shared/slow-clock.c")
+            slow = ["env", f"LD_PRELOAD={library}", self.program]
+            data = self.work / "witness"
+            run(*slow, "pool", "join", "--witness", "--server-name=witness", f"--address={WITNESS}:8899", f"--query={WITNESS}:4443",
+                f"--data={data}", "--no-start", text=self.client("pool", "token", "create"))
+            settings = data / "agent.json"
+            settings.write_text(json.dumps(json.loads(settings.read_text()) | {"timing": TIMING}))
+            with (self.work / "witness.log").open("w") as log:
+                subprocess.Popen([*slow, "agent", "run", f"--data={data}"], stdout=log, stderr=log)
+            self.await_members(3)
+            self.client("pool", "set", "--ha-lease=60s")
 
     def migrate(self):
         bios, uefi = self.mirrored
@@ -260,7 +310,6 @@ class Test:
             def received():
                 return json.loads(run("ip", "-json", "-stats", "link", "show", "quick5"))[0]["stats64"]["tx"]["bytes"]
 
-            self.await_members(2)
             self.shell(bios, "ping -c 1 -M do -s 8972 10.78.0.5")
             self.client.start_guest(self.image, bios.name)
             before = received()
@@ -338,13 +387,12 @@ class Test:
             return result["status"] != "running" and result
 
         server = (self.mirrored or [self.first])[0]
-        with step(server.name, "the self-test has the right result, and has tried each kind of check"):
+        with step(server.name, "the self-test passes, and has tried each kind of check"):
             self.shell(server, "ovm pool self-test --no-wait")
             result = until("the end of the self-test", ended, pause=60)
             print(last(), flush=True)
-            # The two mirrored servers have no witness, so the test must say that they cannot protect a machine.
             failed = [check["kind"] for check in result["checks"] if check["status"] == "failed"]
-            expect((result["status"], failed), ("failed", ["protection"]) if self.mirrored else ("passed", []))
+            expect((result["status"], failed), ("passed", []))
             expect(CHECKS - {check["kind"] for check in result["checks"] if check["status"] in ("passed", "warning")}, set())
 
 
