@@ -123,6 +123,17 @@ struct ServerChecksTests {
         #expect(FailedChecks(results) == FailedChecks(codes: ["repository-unwritable"], repositories: places.prefix(2).map(\.identity)))
     }
 
+    @Test("a server with its own repository in a folder does not say that it lacks the repository there")
+    func omitsRepositoryOfOtherServer() async throws {
+        let fake = try FakeServer()
+        let places = [try fake.repository("OVS", 1), try fake.repository("OVS", 2)]
+
+        let results = await fake.run([.storage], repositories: places)
+
+        #expect(results.map(\.status) == [.passed, .passed])
+        #expect(results.last?.repository == places[1].identity)
+    }
+
     @Test("a data directory that takes no file fails")
     func triesDataDirectory() async throws {
         let fake = try FakeServer()

@@ -34,7 +34,7 @@ struct StorageCheck: Sendable {
     func repositories(_ places: [RepositoryPlace]) async -> [CheckResult] {
         let folders = places.filter { $0.kind.hasFiles }
         guard !folders.isEmpty else { return [.skipped(.storage, "The pool has no repository in a folder.")] }
-        return await withTaskGroup(of: (position: Int, result: CheckResult).self) { group in
+        let results: [CheckResult] = await withTaskGroup(of: (position: Int, result: CheckResult).self) { group in
             for (position, place) in folders.enumerated() {
                 group.addTask {
                     var result =
@@ -46,6 +46,9 @@ struct StorageCheck: Sendable {
             }
             return await group.reduce(into: []) { $0.append($1) }.sorted { $0.position < $1.position }.map(\.result)
         }
+        // Each server from the ISO file has its own repository at /OVS. Those of the others are not worth a line.
+        let own: [String] = zip(folders, results).filter { $1.status != .skipped }.map(\.0.location)
+        return zip(folders, results).filter { $1.status != .skipped || !own.contains($0.location) }.map(\.1)
     }
 
     /// A folder without the mark may be the local storage of another server. It is a fault only if a mount of /etc/fstab is missing.
