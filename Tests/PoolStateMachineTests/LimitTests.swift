@@ -8,7 +8,7 @@ struct LimitTests {
 
     @Test("a fault opens an alert after a minute, and the server's next report ends it")
     func alerts() throws {
-        var pool = try WatchedPool(servers: 1)
+        var pool = try WatchedPool()
         let web = try pool.scene.runMachine(on: PoolScene.one)
 
         #expect(pool.scene.observe(web, .limited(fault: Self.fault)) == .done(.none))

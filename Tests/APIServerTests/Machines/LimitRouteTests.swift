@@ -15,12 +15,21 @@ struct LimitRouteTests {
         try await pool.end(try await pool.createMachine(#"{"name": "web", "memoryMiB": 64, "disks": [{"sizeMiB": 8}]}"#, as: "ulla").task)
         let started = try await pool.scene.send("POST", "/v1/vms/web/start")
         try #require(started.status == 202, "\(started.text)")
-        await pool.scene.observe(try await machine(pool).id, .running)
+        try await observe(.running, pool)
         return pool
     }
 
     private func machine(_ pool: StorageScene) async throws -> VirtualMachine {
         try #require(await pool.scene.gateway.state.machinesInOrder.first)
+    }
+
+    private func observe(_ observation: MachineObservation, _ pool: StorageScene) async throws {
+        let web = try await machine(pool)
+        let placement = try #require(web.placement)
+        let outcome = await pool.scene.gateway.apply(
+            .observed(web.id, server: placement.server, session: placement.session, epoch: placement.epoch, observation),
+            .server(placement.server))
+        try #require(outcome == .done(.none))
     }
 
     private func edit(adding line: String, _ pool: StorageScene) async throws -> Int {
@@ -106,7 +115,7 @@ struct LimitRouteTests {
     func showsFault() async throws {
         let pool = try await makePool()
 
-        await pool.scene.observe(try await machine(pool).id, .limited(fault: Message.diskBypassesLimit(disk: "xvda")))
+        try await observe(.limited(fault: Message.diskBypassesLimit(disk: "xvda")), pool)
 
         let shown = try await pool.scene.send("GET", "/v1/vms/web", as: "ulla").document(MachineDocument.self)
         #expect(shown.limitFault?.text.hasPrefix("Disk xvda has no limit") == true)

@@ -64,8 +64,8 @@ enum AuthorWords {
         """,
         .ruleYieldsToManager: "A user had set the rule, and it contradicts a hard rule of a manager.",
         .savedCapApplied: """
-        Virtual machine {vm} has got the {others>0?limits|CPU cap} that a manager has saved for it. The rest of its saved change still \
-        waits.
+        Virtual machine {vm} has got the {others>1?limits|{others=1?limits|CPU cap}} that a manager has saved for it. The rest of its \
+        saved change still waits.
         """,
         .setByManager: """
         A manager has set the \(setting) of virtual machine {vm}, and only a manager can change that. => Keep the present value, or \
