@@ -205,6 +205,7 @@ enum OpenAPIExample {
     ]
 
     private static let numbers = [
+        "cpuCap": 150, "cpuWeight": 128, "diskIOPS": 500, "diskMiBPerSecond": 40, "interfaceMbps": 100,
         "memoryMiB": 1_024, "virtualCPUs": 2, "maximumMemoryMiB": 2_048, "maximumVirtualCPUs": 4, "networkKbps": 1_000_000,
         "speedKbps": 1_000_000, "rateKbps": 1_000_000, "above": 90, "Threshold.minutes": 10, "SetThreshold.minutes": 10,
         "totalMemoryMiB": 16_384, "reservedMemoryMiB": 1_024, "processors": 8,
