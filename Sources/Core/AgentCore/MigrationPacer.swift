@@ -8,7 +8,7 @@ package import PoolModel
 /// So each round should be smaller than the one before, by a factor that makes the rest small enough. A guest changes about as many pages
 /// as it gets CPU time. The pacer compares the wanted factor with the last one, and changes the guest's cap in that proportion.
 ///
-/// All times are from one clock.
+/// All times are from one clock. Factors are in millionths.
 package struct MigrationPacer: Sendable {
     private struct Round: Sendable {
         let pages: Int
@@ -32,7 +32,7 @@ package struct MigrationPacer: Sendable {
     private var copiedPages: Int = 0
     private var copyTime: Duration = .zero
     /// The guest's use of CPUs in the last round with its own cap, in hundredths of one CPU.
-    private var fullUse: Double = 0
+    private var fullUse: Int = 0
     private var lowestPercent: Int = 100
     /// Whether the lowest cap has not made a round smaller. The guest then runs at its own speed again.
     private var isSlowingFutile: Bool = false
@@ -49,9 +49,10 @@ package struct MigrationPacer: Sendable {
     /// The pause that is short enough. It is also QEMU's default.
     private static let goal: Duration = .milliseconds(300)
     /// A round of this share of the one before shows only that the guest has changed all pages in use, perhaps many times.
-    private static let stagnant: Double = 0.95
+    private static let stagnant: Int = 950_000
     /// The assumed number of these changes.
-    private static let hiddenRewrites: Double = 4
+    private static let hiddenRewrites: Int = 4
+    private static let one: Int = 1_000_000
 
     /// - Parameter ownCap: the guest's cap, in hundredths of one CPU. Nil without one.
     package init(memory: Mebibytes, virtualCPUs: Int, ownCap: Int?, limit: PauseLimit?, at now: Duration) {
@@ -118,34 +119,34 @@ package struct MigrationPacer: Sendable {
     private mutating func steer(from former: Round, to next: Round) {
         guard former.pages > 0, next.began > former.began, let length: Duration = time(toCopy: next.pages) else { return }
         let goal: Duration = min(Self.goal, limit.map { Duration.milliseconds($0.milliseconds) / 2 } ?? Self.goal)
-        let use: Double? = processorUse(from: former, to: next)
+        let use: Int? = processorUse(from: former, to: next)
         if cap == nil, let use { fullUse = use }
         guard length > goal else { return }
         let roundsLeft: Int = max(1, Self.liveRounds - rounds + 1)
-        let seen: Double = Double(next.pages) / Double(former.pages)
-        let factor: Double = seen >= Self.stagnant ? seen * Self.hiddenRewrites : seen
-        var best: Double = seen
+        let seen: Int = min(max(1, next.pages * Self.one / former.pages), 1_000 * Self.one)
+        let factor: Int = seen >= Self.stagnant ? seen * Self.hiddenRewrites : seen
+        var best: Int = seen
         if cap == lowestCap, seen >= Self.stagnant {
             isSlowingFutile = true
             setCap(nil, at: next.began)
         }
         if let use, use > 0, !isSlowingFutile {
-            slow(to: use * Self.root(goal / length, roundsLeft) / factor, at: next.began)
+            slow(to: use * Self.root(Self.ratio(goal, length), roundsLeft) / factor, at: next.began)
             // Only the last round must not rely on luck: the guest is suspended after it.
-            best = (roundsLeft == 1 ? factor : seen) * min(1, Double(lowestCap) / use)
+            best = (roundsLeft == 1 ? factor : seen) * min(lowestCap, use) / use
         }
         // The first round says little: it is mostly memory that the guest does not change.
         guard rounds > 2 else { return }
-        giveUp(ifLonger: length * Self.power(min(1, best), roundsLeft), at: next.began)
+        giveUp(ifLonger: length * Self.power(min(Self.one, best), roundsLeft) / Self.one, at: next.began)
     }
 
     /// As in KVM, each virtual CPU keeps one percent. A migration that nobody has asked for leaves the guest half of its speed.
-    private var lowestCap: Int { max(virtualCPUs, limit == .automatic ? Int(fullUse / 2) : 0) }
+    private var lowestCap: Int { max(virtualCPUs, limit == .automatic ? fullUse / 2 : 0) }
 
-    private mutating func slow(to wanted: Double, at now: Duration) {
-        let lower: Int = max(lowestCap, Int(min(wanted, fullUse)))
-        guard wanted < fullUse, Double(lower) < fullUse, lower < ownCap ?? Int.max else { return setCap(nil, at: now) }
-        lowestPercent = min(lowestPercent, Int(Double(lower) * 100 / fullUse))
+    private mutating func slow(to wanted: Int, at now: Duration) {
+        let lower: Int = max(lowestCap, wanted)
+        guard lower < fullUse, lower < ownCap ?? Int.max else { return setCap(nil, at: now) }
+        lowestPercent = min(lowestPercent, lower * 100 / fullUse)
         setCap(lower, at: now)
     }
 
@@ -165,19 +166,24 @@ package struct MigrationPacer: Sendable {
     private func time(toCopy pages: Int) -> Duration? { copiedPages > 0 ? copyTime * pages / copiedPages : nil }
 
     /// In hundredths of one CPU.
-    private func processorUse(from former: Round, to next: Round) -> Double? {
+    private func processorUse(from former: Round, to next: Round) -> Int? {
         guard let before: Duration = former.processorTime, let after: Duration = next.processorTime, after >= before else { return nil }
-        return 100 * min(Double(virtualCPUs), (after - before) / (next.began - former.began))
+        let processors: Int = min(virtualCPUs * Self.one, Self.ratio(after - before, next.began - former.began))
+        return (processors * 100 + Self.one / 2) / Self.one
     }
 
-    private static func power(_ base: Double, _ exponent: Int) -> Double { (0..<exponent).reduce(1) { product, _ in product * base } }
+    private static func ratio(_ part: Duration, _ whole: Duration) -> Int {
+        Int(clamping: part.attoseconds * Int128(one) / max(1, whole.attoseconds))
+    }
 
-    /// The root of a value from 0 to 1, by bisection.
-    private static func root(_ value: Double, _ degree: Int) -> Double {
-        var low: Double = 0
-        var high: Double = 1
-        for _ in 0..<20 {
-            let middle: Double = (low + high) / 2
+    private static func power(_ base: Int, _ exponent: Int) -> Int { (0..<exponent).reduce(one) { product, _ in product * base / one } }
+
+    /// The root of a factor up to one, by bisection.
+    private static func root(_ value: Int, _ degree: Int) -> Int {
+        var low: Int = 0
+        var high: Int = one
+        while high - low > 1 {
+            let middle: Int = (low + high) / 2
             if power(middle, degree) > value { high = middle } else { low = middle }
         }
         return low
