@@ -26,7 +26,8 @@ struct MigrationTests {
                 RaftEntry(index: LogIndex(UInt64(3 + position)), term: Term(1), content: .command(entry), size: 100))
         }
         var scene = try AgentScene(
-            disk: RaftStoredState(hardState: founded.disk.hardState, stateSnapshot: nil, entries: entries), run: 7)
+            disk: RaftStoredState(hardState: founded.disk.hardState, stateSnapshot: nil, entries: entries), run: 7,
+            coder: AgentScene.Coding(newestFormat: format))
         scene.elapse(.seconds(1))
         return scene
     }

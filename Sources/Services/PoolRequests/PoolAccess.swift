@@ -146,6 +146,9 @@ package struct PoolAccess: Sendable {
     package func taskProgress() async -> [TaskProgress] { await gateway.taskProgress() }
 
     package func appliedIndexes() -> AsyncStream<LogIndex> { gateway.appliedIndexes() }
+
+    /// The wait of a periodic duty, as `Cadence` has it.
+    package func wait(_ time: Duration, idleAt: LogIndex?) async -> Bool { await Cadence.wait(time, idleAt: idleAt, in: gateway) }
 }
 
 extension PoolStep {

@@ -16,7 +16,6 @@ package struct RestoreTester: Sendable {
     private static let planPause = Duration.seconds(5)
 
     private let server: ServerID
-    private let gateway: any PoolGateway
     private let pool: PoolAccess
     private let backups: any BackupPort
     private let consoles: any ConsolePort
@@ -29,7 +28,6 @@ package struct RestoreTester: Sendable {
         guests: any CapturePort, clock: any ClockPort, review: HypervisorReview
     ) {
         self.server = server
-        gateway = pool
         self.pool = PoolAccess(pool, archive)
         self.backups = backups
         self.consoles = consoles
@@ -44,7 +42,7 @@ package struct RestoreTester: Sendable {
             group.addTask {
                 var began: [TaskID: MonotonicInstant] = [:]
                 var idleAt: LogIndex?
-                while await Cadence.wait(Self.watchPause, idleAt: idleAt, in: gateway) { idleAt = await watch(&began) }
+                while await pool.wait(Self.watchPause, idleAt: idleAt) { idleAt = await watch(&began) }
             }
             group.addTask { while await Cadence.wait(Self.planPause) { await beginDueTest() } }
         }
