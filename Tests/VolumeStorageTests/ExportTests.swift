@@ -63,6 +63,20 @@ struct ExportTests {
         try shell(format == .raw ? "cmp \(disk).copy file" : "qemu-img check -f qcow2 file")
     }
 
+    @Test("the lost end of a file that became shorter does not count as a hole")
+    func noticesShorterFile() throws {
+        let file = OpenFile(descriptor: Glibc.open(scene.path("exports/0.copy"), O_RDWR), path: "0.copy")
+        try file.setLength(12 << 20)
+        let rest: Range<Int64>? = try file.nextData(from: 11 << 20, before: 12 << 20)
+        #expect(rest == nil)
+
+        try file.setLength(1 << 20)
+
+        for offset: Int64 in [0, 5 << 20] {
+            #expect(throws: StorageStop.shrunk("0.copy")) { _ = try file.nextData(from: offset, before: 9 << 20) }
+        }
+    }
+
     @Test("tar, sha256sum, qemu-img and our own import read an OVA file")
     func writesPackages() async throws {
         try await export(.ova, disks)

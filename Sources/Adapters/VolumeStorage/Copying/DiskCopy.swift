@@ -85,13 +85,17 @@ struct DiskCopy {
 }
 
 extension OpenFile {
-    /// Returns the next part with data, or nil at the end of the file.
+    /// Returns the next part with data, or nil if only holes follow. Fails if the file now ends before `length`.
     func nextData(from offset: Int64, before length: Int64) throws(StorageStop) -> Range<Int64>? {
         guard offset < length else { return nil }
         let data = ovm_next_data(descriptor, offset)
         if data < 0 {
             let code = errno
-            if code == ENXIO { return nil }
+            if code == ENXIO {
+                // lseek(2) gives the same answer for the last hole and for an offset behind the end.
+                guard try self.length() >= length else { throw .shrunk(path) }
+                return nil
+            }
             // Block devices and some file systems do not know their holes.
             guard code == EINVAL || code == EOPNOTSUPP else { throw .system("read \(path)", code) }
             return offset..<length

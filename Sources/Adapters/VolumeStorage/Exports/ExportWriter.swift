@@ -74,6 +74,8 @@ struct ExportWriter: Sendable {
             let range = index * Self.written / disks.count..<(index + 1) * Self.written / disks.count
             let start: Int64 = header + Int64(PackageLayout.blockBytes)
             let (reader, output): (ExportedDiskReader, ImageOutput) = try ends(of: disk, in: draft, at: start, stop)
+            // The descriptor has the size from before the first disk was read.
+            guard reader.diskBytes >= sizes[index] else { throw .shrunk(disk.place.path) }
             try VMDKExport(disk: reader, output: output, watch: watch(range, stop)).run()
             try draft.write(layout.header(ofImage: index, bytes: output.length), at: header)
             images.append(PackageLayout.Image(bytes: output.length, digest: output.digest))
