@@ -69,21 +69,35 @@ struct ConversionTests {
         #expect(text?.hasPrefix("The conversion of the disk image made no progress for 0 s.") == true)
     }
 
-    @Test("a conversion obeys its pace: during a long pause, it does not advance")
+    @Test("the pauses of the pace do not count against the timeout, and each is excused only once")
+    func excusesPauses() {
+        var progress = ConversionProgress(timeout: .zero) { _ in }
+
+        progress.excuse(.seconds(3_600))
+        #expect(throws: Never.self) { try progress.check() }
+
+        progress.read(Array("(1.00/100%)".utf8))
+        progress.excuse(.seconds(3_600))
+        #expect(throws: VolumeError.self) { try progress.check() }
+    }
+
+    @Test("a conversion obeys its pace: neither its program nor its timeout begins during a pause")
     func obeysLimit() async throws {
         _ = try workshop.makeDisk()
         // No file system can share the blocks of a compressed image.
         let image = workshop.path(try workshop.convert(to: "vmdk", "subformat=streamOptimized"))
         let member = try #require(try await tool.inspect(image, name: "upload").members.first)
         var limits = ImageLimits()
-        limits.pause = .seconds(1)
+        limits.pause = .zero
         let (impatient, draft) = (DiskImageTool(limits: limits), workshop.path("draft"))
+        let endOfPause = ContinuousClock.now + .seconds(1)
 
         let text = await refusal { () throws(VolumeError) in
-            try await impatient.convert(member, of: image, to: draft, pace: FixedPace(.seconds(3_600))) { _ in }
+            try await impatient.convert(member, of: image, to: draft, pace: FixedPace(.seconds(1))) { _ in }
         }
 
         #expect(text?.contains("made no progress") == true, "\(text ?? "converted")")
+        #expect(ContinuousClock.now >= endOfPause)
     }
 
     @Test("the brake stops the program of a sandbox, lets it go on, and counts its writes")
@@ -108,6 +122,7 @@ struct ConversionTests {
 
         let counted = pace.written.load(ordering: .relaxed)
         #expect(wasStopped && bytesAfterStop > 2 << 20 && counted > 0)
+        #expect(brake.pausedTime > Duration.zero)
     }
 
     @Test("a cancelled conversion leaves no draft")

@@ -7,11 +7,12 @@ struct ConversionProgress {
     private let timeout: Duration
     private let report: (Int) -> Void
     private var advanced = ContinuousClock.now
+    private var excused: Duration = .zero
     private var permille = 0
     /// The beginning of a number whose end has not arrived.
     private var text: [UInt8] = []
 
-    /// - Parameter patience: the longest time without progress.
+    /// - Parameter timeout: the longest time without progress.
     init(timeout: Duration, report: @escaping (Int) -> Void) {
         self.timeout = timeout
         self.report = report
@@ -25,6 +26,12 @@ struct ConversionProgress {
             default: if text.count < Self.longest { text.append(byte) }
             }
         }
+    }
+
+    /// - Parameter pauses: the sum of all pauses that the agent has ordered until now. They do not count against the timeout.
+    mutating func excuse(_ pauses: Duration) {
+        advanced += pauses - excused
+        excused = pauses
     }
 
     func check() throws(VolumeError) {

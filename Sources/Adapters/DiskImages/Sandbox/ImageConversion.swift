@@ -69,15 +69,17 @@ final class ImageConversion: Sendable {
     private func convertSlices(in sandbox: Sandbox, _ stop: StopSign) {
         do throws(VolumeError) {
             while let number = beginSlice() {
-                var progress = ConversionProgress(timeout: timeout) { self.advance(number, to: $0) }
                 // The other program may have used up the pace.
                 let pause: Duration = try pace?.pause(afterReading: 0, writing: 0, to: draft.written, hold: {}) ?? .zero
-                try stop.wait(for: pause) { () throws(VolumeError) in try progress.check() }
+                try stop.wait(for: pause) { () throws(VolumeError) in try checkFailure() }
+                var progress = ConversionProgress(timeout: timeout) { self.advance(number, to: $0) }
+                let brake: ProgramBrake? = pace.map { ProgramBrake($0, draft: draft.written) }
                 try sandbox.run(
-                    job(slices[number]), brake: pace.map { ProgramBrake($0, draft: draft.written) },
+                    job(slices[number]), brake: brake,
                     check: { () throws(VolumeError) in
                         try stop.check()
                         try checkFailure()
+                        progress.excuse(brake?.pausedTime ?? Duration.zero)
                         try progress.check()
                     }, onOutput: { progress.read($0) })
                 advance(number, to: 1_000)

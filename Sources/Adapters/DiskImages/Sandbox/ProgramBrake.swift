@@ -16,6 +16,10 @@ final class ProgramBrake {
     private var counted: (read: Int, written: Int) = (0, 0)
     private var isStopped: Bool = false
     private var resumption: ContinuousClock.Instant = .now
+    private var ordered: Duration = .zero
+
+    /// The time that the program has spent in the pauses of its pace.
+    var pausedTime: Duration { ordered - max(Duration.zero, ContinuousClock.now.duration(to: resumption)) }
 
     init(_ pace: any WritePace, draft: WrittenFile) {
         self.pace = pace
@@ -34,6 +38,7 @@ final class ProgramBrake {
             counted = total
             let pause: Duration = try pace.pause(afterReading: read, writing: written, to: draft) { self.setStopped(true) }
             resumption = .now + pause
+            ordered += max(Duration.zero, pause)
             if pause > .zero { return setStopped(true) }
         }
         setStopped(false)
