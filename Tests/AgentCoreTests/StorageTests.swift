@@ -32,8 +32,8 @@ struct StorageTests {
     }
 
     /// A serving agent that sees a repository.
-    private static func scene() throws -> AgentScene {
-        var scene = try ReconciliationTests.serving()
+    private static func scene(from serving: AgentScene? = nil) throws -> AgentScene {
+        var scene: AgentScene = try serving ?? ReconciliationTests.serving()
         let name = try #require(RepositoryName("main"))
         _ = try scene.submit(.addRepository(RepositoryDefinition(name: name, place: place, server: nil)))
         let begun = try #require(take(&scene).first)
@@ -113,6 +113,24 @@ struct StorageTests {
         facts.failedChecks = FailedChecks.none.adding(silent: [Self.identity])
         scene.step(.factsRead(facts))
         scene.elapse(.seconds(2))
+
+        let other = RepositoryPlace(kind: .folder, location: "/srv/other", identity: UniqueIdentifier(high: 7, low: 7))
+        let name = try #require(RepositoryName("other"))
+        _ = try scene.submit(.addRepository(RepositoryDefinition(name: name, place: other, server: nil)))
+
+        #expect(Self.take(&scene).map(\.operation) == [.prepare(other)])
+    }
+
+    @Test("operations under a copy limit have four places of their own")
+    func passesLimitedStorage() throws {
+        var serving: AgentScene = try AgentScene(disk: AgentScene().disk, run: 2, coder: AgentScene.Coding(newestFormat: 2))
+        serving.elapse(.seconds(3))
+        var scene = try Self.scene(from: serving)
+        let main = try #require(RepositoryName("main"))
+        let outcome = try scene.submit(.repository(.named(main), .limitCopies(mebibytesPerSecond: 1)))
+        #expect(outcome == .done(.none))
+        for number in 1...5 { _ = try Self.create("disk\(number)", in: &scene) }
+        #expect(Self.take(&scene).count == 4)
 
         let other = RepositoryPlace(kind: .folder, location: "/srv/other", identity: UniqueIdentifier(high: 7, low: 7))
         let name = try #require(RepositoryName("other"))

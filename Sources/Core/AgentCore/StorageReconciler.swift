@@ -30,7 +30,7 @@ struct StorageReconciler: Sendable {
         let isStopping: Bool
         /// False while the jobs need a lease that the server does not have.
         let mayBegin: Bool
-        /// The number of operations that may run at once, without uploads.
+        /// The number of operations that may run at once, without uploads. Repositories with a copy limit share as many again.
         let places: Int
         let now: MonotonicInstant
     }
@@ -68,13 +68,14 @@ struct StorageReconciler: Sendable {
         keepOnly(pass.isStopping ? [] : Set(jobs.map(\.presentAttempt) + backups.map(\.presentAttempt)), &effects)
         guard let session = pass.session, !pass.isStopping else { return [] }
         var missing: [MissingReport] = []
+        let limited: [UniqueIdentifier] = state.repositories.values.filter { $0.copyLimit != nil }.map(\.place.identity)
         for job in jobs {
             let attempt = job.presentAttempt
             if let work = works[attempt] {
                 if let result = work.result { missing.append(report(result, of: attempt, pass.server, session)) }
                 if job.isCancelled || state.isStranded(job) { cancel(attempt, &effects) }
             } else if pass.mayBegin {
-                begin(job, state, pass, &effects)
+                begin(job, state, pass, limited: limited, &effects)
             }
         }
         for job in backups {
@@ -112,7 +113,10 @@ struct StorageReconciler: Sendable {
         effects.append(.cancelStorage(attempt))
     }
 
-    private mutating func begin(_ job: StorageJob, _ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) {
+    /// - Parameter limited: the repositories that have a copy limit, in any order.
+    private mutating func begin(
+        _ job: StorageJob, _ state: PoolState, _ pass: Pass, limited: [UniqueIdentifier], _ effects: inout [AgentEffect]
+    ) {
         // A former attempt may still write to the same files.
         guard !works.contains(where: { $0.key.job == job.id && $0.value.result == nil }) else { return }
         let attempt = job.presentAttempt
@@ -128,9 +132,8 @@ struct StorageReconciler: Sendable {
         // Work that waits for silent storage takes no place from the work on other storage.
         let silent = state.servers[pass.server]?.facts?.failedChecks.silent ?? []
         let repositories = Set(operation.touchedRepositories.map(\.identity))
-        guard isShort || hasPlace(for: tenant, among: pass.places, ignoring: repositories.isDisjoint(with: silent) ? silent : []) else {
-            return
-        }
+        let ignored: [UniqueIdentifier] = repositories.isDisjoint(with: silent) ? silent : []
+        guard isShort || hasPlace(for: tenant, in: repositories, among: pass.places, ignoring: ignored, limited: limited) else { return }
         works[attempt] = Work(phase: operation.phase, isUpload: operation.isUpload, tenant: tenant, progressedAt: pass.now)
         works[attempt]?.repositories = repositories
         effects.append(.performStorage(attempt, operation))
@@ -138,8 +141,17 @@ struct StorageReconciler: Sendable {
     }
 
     /// One tenant gets at most half of the places, and one place is left for managers.
-    private func hasPlace(for tenant: Tenant?, among places: Int, ignoring silent: [UniqueIdentifier]) -> Bool {
-        let running = works.values.filter { $0.result == nil && !$0.isUpload && !$0.isBackup && $0.repositories.isDisjoint(with: silent) }
+    ///
+    /// Work under a copy limit can take hours, so it has places of its own.
+    private func hasPlace(
+        for tenant: Tenant?, in repositories: Set<UniqueIdentifier>, among places: Int, ignoring silent: [UniqueIdentifier],
+        limited: [UniqueIdentifier]
+    ) -> Bool {
+        let all = works.values.filter { $0.result == nil && !$0.isUpload && !$0.isBackup && $0.repositories.isDisjoint(with: silent) }
+        // A new limit moves running work to the other places, which can then be overfull.
+        guard all.count < 2 * places else { return false }
+        let isUnlimited: Bool = repositories.isDisjoint(with: limited)
+        let running: [Work] = all.filter { $0.repositories.isDisjoint(with: limited) == isUnlimited }
         guard running.count < places, let tenant else { return running.count < places }
         return running.count { $0.tenant == tenant } < max(1, places / 2) && running.count { $0.tenant != nil } < max(1, places - 1)
     }
