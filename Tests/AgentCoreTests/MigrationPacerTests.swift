@@ -59,6 +59,17 @@ struct MigrationPacerTests {
         )
     }
 
+    @Test("the suspend is near in the fifth round, or in a short one", arguments: [[4_096, 1_000, 1_000, 1_000, 1_000], [4_096, 20]])
+    func announcesSuspend(sizes: [Int]) {
+        var course: Course = Course()
+        _ = course.rounds(Array(sizes.dropLast()))
+        let isEarly: Bool = course.pacer.isSuspendNear
+
+        course.begin(sizes[sizes.count - 1])
+
+        #expect(!isEarly && course.pacer.isSuspendNear)
+    }
+
     @Test("the holes in the first round do not make the network look faster")
     func ignoresHoles() {
         var course: Course = Course()

@@ -96,6 +96,19 @@ struct DiskThrottleTests {
         #expect(try files.lines("sys/fs/cgroup/cgroup.procs") == ["70", "71"])
     }
 
+    @Test("a guest that must suspend itself has no limit and no fault, and gets the limit back afterwards")
+    func sparesSuspendingGuest() throws {
+        let files: Files = try Files()
+        var throttle: DiskThrottle = DiskThrottle(root: files.root)
+        _ = throttle.keep(try limit())
+
+        let faults: [UInt32: [Message]] = throttle.keep(try limit(), sparing: [5])
+        _ = throttle.keep(try limit(), sparing: [51])
+
+        #expect(faults == [5: []])
+        #expect(try files.lines("\(files.group)/io.max") == [Self.rule, Self.free, Self.rule].map { "7:0 \($0)" })
+    }
+
     @Test("each disk that the limit does not reach is named, and a device of another script gets none")
     func namesFaults() throws {
         let files: Files = try Files()

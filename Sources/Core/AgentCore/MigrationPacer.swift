@@ -20,6 +20,8 @@ package struct MigrationPacer: Sendable {
     package private(set) var cap: Int?
     /// The expected pause, after the pacer has given up.
     package private(set) var refusedPause: Duration?
+    /// Whether the present round may be the last one before Xen asks the guest to suspend. It stays true.
+    package private(set) var isSuspendNear: Bool = false
 
     private let memoryPages: Int
     private let virtualCPUs: Int
@@ -82,6 +84,9 @@ package struct MigrationPacer: Sendable {
         let former: Round? = round
         round = next
         rounds += 1
+        // After a short round, the guest may have changed no page. Xen then reports no further round.
+        let isShort: Bool = time(toCopy: next.pages).map { $0 <= Self.goal } ?? false
+        if isShort || Self.isLastLiveRound(rounds - 1, pages: next.pages) { isSuspendNear = true }
         if let former { steer(from: former, to: next) }
     }
 

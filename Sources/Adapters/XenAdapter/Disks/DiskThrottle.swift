@@ -15,7 +15,9 @@ struct DiskThrottle: Sendable {
     init(root: String = "") { self.root = root }
 
     /// See `LimitPort.limitDisks`.
-    mutating func keep(_ wanted: [DiskLimit]) -> [UInt32: [Message]] {
+    ///
+    /// - Parameter spared: the domains that keep their group, but have no limit for now.
+    mutating func keep(_ wanted: [DiskLimit], sparing spared: Set<UInt32> = []) -> [UInt32: [Message]] {
         var faults: [UInt32: [Message]] = [:]
         for domain in DiskGroup.domains(root: root) where !wanted.contains(where: { $0.domain == domain }) {
             do { try DiskGroup(of: domain, root: root).remove() } catch { faults[domain] = [Self.fault(error)] }
@@ -26,7 +28,7 @@ struct DiskThrottle: Sendable {
         for limit in wanted {
             do throws(FileFailure) {
                 guard hasThreads else { throw FileFailure(reason: "Linux does not list its threads. Use the kernel of Debian.") }
-                faults[limit.domain] = try apply(limit, backends)
+                faults[limit.domain] = try apply(limit, backends, isSpared: spared.contains(limit.domain))
             } catch {
                 faults[limit.domain] = [Self.fault(error)]
             }
@@ -36,7 +38,7 @@ struct DiskThrottle: Sendable {
 
     private static func fault(_ failure: FileFailure) -> Message { .limitFailed(part: "disks", cause: Message.foreign(failure.reason)) }
 
-    private func apply(_ limit: DiskLimit, _ backends: [String]) throws(FileFailure) -> [Message] {
+    private func apply(_ limit: DiskLimit, _ backends: [String], isSpared: Bool) throws(FileFailure) -> [Message] {
         let prefix: String = "vbd-\(limit.domain)-"
         var below: [String: [String]] = [:]
         for backend in backends where backend.hasPrefix(prefix) {
@@ -47,7 +49,8 @@ struct DiskThrottle: Sendable {
         let own: [Int32: String] = threads.filter { $0.value.hasPrefix("\(limit.domain).") }
         let group: DiskGroup = DiskGroup(of: limit.domain, root: root)
         try group.make()
-        try group.limit(Set(below.values.joined()), to: DiskGroup.rule(operations: limit.operationsPerSecond, bytes: limit.bytesPerSecond))
+        let limited: Set<String> = isSpared ? [] : Set(below.values.joined())
+        try group.limit(limited, to: DiskGroup.rule(operations: limit.operationsPerSecond, bytes: limit.bytesPerSecond))
         try group.add(own.keys.sorted())
         return limit.disks.compactMap { disk -> Message? in
             let count: Int = below[disk]?.count ?? 0

@@ -25,6 +25,8 @@ final class SendWatch: Sendable {
     /// The pause so far. Nil before the guest is suspended.
     var pause: GuestPause? { pacer.withLock { $0?.pause(at: now) } }
 
+    var isSuspendNear: Bool { pacer.withLock { $0?.isSuspendNear ?? false } }
+
     /// - Parameter ownCap: 0 without one.
     func begin(virtualCPUs: Int, ownCap: Int) {
         let fresh: MigrationPacer = MigrationPacer(

@@ -79,8 +79,14 @@ extension XenHypervisor {
         try scheduling.endSlowdown()
         let brake: GuestBrake = GuestBrake(scheduling, watch, log)
         memory.withLock { _ = $0.sending.insert(domain) }
+        defer { allowDiskLimit(of: domain) }
+        if !transfer.isLive { liftDiskLimit(of: domain) }
         let code: Int32 = context.call(
-            { library.libxl.libxl_domain_suspend(context.handle, domain, descriptor, flags, nil) }, readingProgress: { brake.take($0) })
+            { library.libxl.libxl_domain_suspend(context.handle, domain, descriptor, flags, nil) },
+            readingProgress: { progress in
+                brake.take(progress)
+                if watch.isSuspendNear { self.liftDiskLimit(of: domain) }
+            })
         let isReleased: Bool = brake.release()
         memory.withLock { memory in
             memory.sending.remove(domain)

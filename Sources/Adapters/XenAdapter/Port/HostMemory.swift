@@ -16,6 +16,8 @@ struct HostMemory {
     var hasReleasedDisks: Bool = false
     /// The domains whose memory libxl sends now.
     var sending: Set<UInt32> = []
+    /// The domains whose disks have no limit, because their guests must suspend themselves.
+    var suspending: Set<UInt32> = []
     /// Whether a migration that has ended may have left its guest slowed down.
     var mayHaveSlowedGuests: Bool = true
     /// The memory of Xen, Domain-0 and unmanaged domains at the last reliable count.

@@ -34,10 +34,21 @@ extension XenHypervisor: LimitPort {
         return nil
     }
 
+    /// Frees the disks of a guest that must suspend itself. Linux first freezes its processes, and gives up if one of them waits 20 s for
+    /// a disk. A call of `limitDisks` that has already begun can bring the limit back, but only until the next call.
+    func liftDiskLimit(of domain: UInt32) {
+        let isNew: Bool = memory.withLock { $0.suspending.insert(domain).inserted }
+        if isNew { DiskGroup(of: domain).lift() }
+    }
+
+    /// Lets the next call of `limitDisks` limit the domain again.
+    func allowDiskLimit(of domain: UInt32) { memory.withLock { _ = $0.suspending.remove(domain) } }
+
     package func limitDisks(_ wanted: [DiskLimit]) async -> [UInt32: [Message]] {
         do throws(CallEnd) {
             return try await diskLimiters.run(timeout: Self.limitTimeout, slowness: Self.slowness, onSlow: { _ in }) {
-                self.diskThrottle.withLock { $0.keep(wanted) }
+                let spared: Set<UInt32> = self.memory.withLock { $0.suspending }
+                return self.diskThrottle.withLock { $0.keep(wanted, sparing: spared) }
             }
         } catch {
             let cause: Message = .foreign("Linux does not answer. Check the storage of this server (`ovm storage ls`).")

@@ -33,6 +33,8 @@ extension XenHypervisor {
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
         try store.write(file.path, to: "/local/domain/\(domain)/\(OwnershipRecord.savedStateNode)")
+        liftDiskLimit(of: domain)
+        defer { allowDiskLimit(of: domain) }
         var failure: XenFailure?
         do throws(FileFailure) {
             try file.write(bytes: bytes) { (descriptor) throws(FileFailure) in
