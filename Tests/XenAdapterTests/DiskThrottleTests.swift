@@ -125,6 +125,15 @@ struct DiskThrottleTests {
         #expect(try files.lines("\(files.group)/io.max") == ["7:0 \(Self.rule)"])
     }
 
+    @Test("a call without an answer is a fault, also if it only removes limits")
+    func failsUnanswered() throws {
+        let ofLimit: [UInt32: [Message]] = DiskThrottle.unanswered(try limit())
+        let ofRemoval: [UInt32: [Message]] = DiskThrottle.unanswered([])
+
+        #expect(ofLimit[5]?.count == 1)
+        #expect(ofRemoval[0] == ofLimit[5])
+    }
+
     @Test("a kernel without the controller is a fault")
     func needsController() throws {
         let files: Files = try Files()

@@ -53,6 +53,8 @@ extension SimulatedHypervisor: LimitPort {
     package func limitDisks(_ wanted: [DiskLimit]) async -> [UInt32: [Message]] {
         let request: SimulatedHostControl = .limitDisks(wanted.map { SimulatedDiskLimit($0) })
         guard let fault: Message = await send(request, isRemoval: wanted.isEmpty, "disks") else { return [:] }
+        // A removal has its fault at Domain-0, so that the caller repeats it.
+        guard !wanted.isEmpty else { return [0: [fault]] }
         return Dictionary(wanted.map { ($0.domain, [fault]) }) { first, _ in first }
     }
 

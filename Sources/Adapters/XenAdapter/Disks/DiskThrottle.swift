@@ -36,6 +36,15 @@ struct DiskThrottle: Sendable {
         return faults
     }
 
+    /// The result of a call that was refused, or has not ended. A removal has its fault at Domain-0, so that the caller repeats it.
+    static func unanswered(_ wanted: [DiskLimit]) -> [UInt32: [Message]] {
+        let failure: FileFailure = FileFailure(reason: "Linux does not answer. Check the storage of this server (`ovm storage ls`).")
+        var faults: [UInt32: [Message]] = [:]
+        for limit in wanted { faults[limit.domain] = [Self.fault(failure)] }
+        if wanted.isEmpty { faults[0] = [Self.fault(failure)] }
+        return faults
+    }
+
     private static func fault(_ failure: FileFailure) -> Message { .limitFailed(part: "disks", cause: Message.foreign(failure.reason)) }
 
     private func apply(_ limit: DiskLimit, _ backends: [String], isSpared: Bool) throws(FileFailure) -> [Message] {

@@ -51,9 +51,7 @@ extension XenHypervisor: LimitPort {
                 return self.diskThrottle.withLock { $0.keep(wanted, sparing: spared) }
             }
         } catch {
-            let cause: Message = .foreign("Linux does not answer. Check the storage of this server (`ovm storage ls`).")
-            let fault: Message = .limitFailed(part: "disks", cause: cause)
-            return Dictionary(wanted.map { ($0.domain, [fault]) }) { first, _ in first }
+            return DiskThrottle.unanswered(wanted)
         }
     }
 }
