@@ -49,13 +49,14 @@ struct MigrationPacerTests {
         var course: Course = Course()
 
         // Three rounds must shrink 10 s to 0.3 s, which needs a factor of 0.31. Rounds of equal size count as 4.
+        // The third round uses up the 10 s below a tenth of the guest's speed.
         let caps: [Int?] = course.rounds([4_096, 1_000, 1_000, 300, 100])
         let last: Int? = course.pacer.cap
         course.pacer.guestSuspended(at: course.now + .milliseconds(40))
 
-        #expect(caps == [nil, nil, 15, 15, 13] && last == nil)
+        #expect(caps == [nil, nil, 15, 20, 20] && last == nil)
         #expect(
-            course.pacer.pause(at: course.now + .milliseconds(250)) == GuestPause(.milliseconds(250), slowedFor: .seconds(14), toPercent: 6)
+            course.pacer.pause(at: course.now + .milliseconds(250)) == GuestPause(.milliseconds(250), slowedFor: .seconds(14), toPercent: 7)
         )
     }
 
@@ -83,7 +84,23 @@ struct MigrationPacerTests {
 
         let caps: [Int?] = course.rounds([4_096, 4_096, 4_096, 4_096, 4_096])
 
-        #expect(caps == [nil, 14, 8, nil, nil] && course.pacer.refusedPause == nil)
+        #expect(caps == [nil, 14, nil, nil, nil] && course.pacer.refusedPause == nil)
+    }
+
+    @Test("a guest stays below a tenth of its speed for 10 s at most, also within a long round")
+    func boundsStarvation() {
+        var course: Course = Course()
+        course.round(4_096)
+        course.begin(4_096)
+
+        course.pacer.timePassed(to: course.now + .milliseconds(9_900))
+        let early: Int? = course.pacer.cap
+        course.pacer.timePassed(to: course.now + .seconds(10))
+        let late: Int? = course.pacer.cap
+
+        #expect(early == 14)
+        #expect(late == 20)
+        #expect(course.pacer.hasStarved && course.pacer.endOfStarvation == nil)
     }
 
     @Test("a guest never gets more than its own cap")

@@ -27,9 +27,17 @@ struct SimulatedRounds: Sendable {
             pacer.beginRound(pages: pages, processorTime: processorTime, at: length)
             guard pacer.refusedPause == nil else { return }
             caps.append((length, pacer.cap))
-            let time: Duration = copyTime * pages / all
-            let work: Duration = time * min(100, pacer.cap ?? load?.cap ?? 100) / 100
-            length += time
+            let end: Duration = length + copyTime * pages / all
+            var work: Duration = .zero
+            if let raised: Duration = pacer.endOfStarvation, raised < end {
+                work = (raised - length) * min(100, pacer.cap ?? 100) / 100
+                length = raised
+                pacer.timePassed(to: length)
+                caps.append((length, pacer.cap))
+            }
+            let share: Int = min(100, pacer.cap ?? load?.cap ?? 100)
+            work += (end - length) * share / 100
+            length = end
             processorTime += work
             pacer.endRound(at: length)
             let isLast: Bool = MigrationPacer.isLastLiveRound(number, pages: pages)

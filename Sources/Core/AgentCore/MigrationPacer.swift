@@ -40,6 +40,8 @@ package struct MigrationPacer: Sendable {
     private var isSlowingFutile: Bool = false
     private var slowedSince: Duration?
     private var slowedTime: Duration = .zero
+    /// The time below `bearableCap`, up to the last change of the cap.
+    private var starvedTime: Duration = .zero
     /// Xen asks the guest to suspend directly after its last report.
     private var lastReport: Duration
     private var suspension: (asked: Duration, done: Duration)?
@@ -54,6 +56,8 @@ package struct MigrationPacer: Sendable {
     private static let stagnant: Int = 950_000
     /// The assumed number of these changes.
     private static let hiddenRewrites: Int = 4
+    /// A guest below a tenth of its speed hardly answers its clients. All such times of one send add up to this limit.
+    private static let longestStarvation: Duration = .seconds(10)
     private static let one: Int = 1_000_000
 
     /// - Parameter ownCap: the guest's cap, in hundredths of one CPU. Nil without one.
@@ -68,6 +72,15 @@ package struct MigrationPacer: Sendable {
     /// Whether Xen suspends the guest after a round. The first round has the number 0.
     package static func isLastLiveRound(_ number: Int, pages: Int) -> Bool { number >= liveRounds - 1 || pages < smallRound }
 
+    /// The time at which `timePassed` raises the present cap. Nil if that cap may stay.
+    package var endOfStarvation: Duration? {
+        guard let cap, let slowedSince, cap < bearableCap else { return nil }
+        return slowedSince + Self.longestStarvation - starvedTime
+    }
+
+    /// Whether the guest has had its time below a tenth of its speed. The cap may then have risen within a round.
+    package var hasStarved: Bool { starvedTime >= Self.longestStarvation }
+
     // MARK: Events
 
     /// - Parameters:
@@ -81,6 +94,7 @@ package struct MigrationPacer: Sendable {
             guard let rest: Duration = time(toCopy: next.pages) else { return }
             return giveUp(ifLonger: now - suspension.done + rest, at: now)
         }
+        endStarvation(at: now)
         let former: Round? = round
         round = next
         rounds += 1
@@ -108,8 +122,9 @@ package struct MigrationPacer: Sendable {
         setCap(nil, at: now)
     }
 
-    /// Gives up if the copy of the rest has taken too long. A transfer that hangs reports nothing.
+    /// Raises a very low cap, and gives up if the copy of the rest has taken too long. A transfer that hangs reports nothing.
     package mutating func timePassed(to now: Duration) {
+        endStarvation(at: now)
         guard let suspension, !isCopied, refusedPause == nil else { return }
         giveUp(ifLonger: now - suspension.done, at: now)
     }
@@ -146,7 +161,14 @@ package struct MigrationPacer: Sendable {
     }
 
     /// As in KVM, each virtual CPU keeps one percent. A migration that nobody has asked for leaves the guest half of its speed.
-    private var lowestCap: Int { max(virtualCPUs, limit == .automatic ? fullUse / 2 : 0) }
+    private var lowestCap: Int { max(virtualCPUs, limit == .automatic ? fullUse / 2 : 0, hasStarved ? bearableCap : 0) }
+
+    private var bearableCap: Int { fullUse / 10 }
+
+    private mutating func endStarvation(at now: Duration) {
+        guard let end: Duration = endOfStarvation, now >= end else { return }
+        setCap(bearableCap, at: now)
+    }
 
     private mutating func slow(to wanted: Int, at now: Duration) {
         let lower: Int = max(lowestCap, wanted)
@@ -157,6 +179,7 @@ package struct MigrationPacer: Sendable {
 
     private mutating func setCap(_ new: Int?, at now: Duration) {
         if let slowedSince { slowedTime += now - slowedSince }
+        if let slowedSince, let cap, cap < bearableCap { starvedTime += now - slowedSince }
         slowedSince = new == nil ? nil : now
         cap = new
     }

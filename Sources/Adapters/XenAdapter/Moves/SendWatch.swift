@@ -46,12 +46,19 @@ final class SendWatch: Sendable {
         }
     }
 
-    /// Watches the limit until the task is cancelled.
-    func keepTime() async {
-        while transfer.pauseLimit != nil {
+    /// Gives the pacer the time until the task is cancelled.
+    ///
+    /// - Parameter raise: gets a cap that may have risen within a round. The call is repeated each second, because it can fail.
+    func keepTime(raising raise: @Sendable (Int) async -> Void) async {
+        var nextRaise: Duration = .zero
+        while transfer.isLive || transfer.pauseLimit != nil {
             do { try await Task.sleep(for: Self.interval) } catch { return }
             let time: Duration = now
-            _ = change { $0.timePassed(to: time) }
+            let wanted: Int? = change { $0.timePassed(to: time) }
+            let hasStarved: Bool = pacer.withLock { $0?.hasStarved ?? false }
+            guard let wanted, hasStarved, time >= nextRaise else { continue }
+            nextRaise = time + Duration.seconds(1)
+            await raise(wanted)
         }
     }
 

@@ -14,7 +14,7 @@ extension XenHypervisor {
         let watch: SendWatch = SendWatch(transfer, stream)
         let result: DomainOperationResult = await move(operation, stream) { socket in
             await withDiscardingTaskGroup(returning: PumpEnd.self) { group in
-                group.addTask { await watch.keepTime() }
+                group.addTask { await watch.keepTime(raising: { cap in await self.raiseCap(of: domain, to: cap) }) }
                 let end: PumpEnd = await socket.pump(to: stream)
                 group.cancelAll()
                 return end
@@ -99,6 +99,17 @@ extension XenHypervisor {
         try context.require(code, what)
         // The pump holds the last bytes back until this call has ended. The other server opens the disks only after it has received them.
         try syncDisks(of: domain, what)
+    }
+
+    /// The thread of the send cannot do this, because it stays in libxl for a whole round.
+    private func raiseCap(of domain: UInt32, to cap: Int) async {
+        do throws(HypervisorError) {
+            try await look("raise the cap of domain \(domain)", timeout: .seconds(1)) { (context: XenContext) throws(XenFailure) -> Void in
+                try DomainScheduling(domain: domain, context: context, lock: self.schedulingLock).raise(to: cap)
+            }
+        } catch {
+            if !Task.isCancelled { log.warning("\(error.message)", metadata: ["domain": "\(domain)"]) }
+        }
     }
 
     /// Gives each guest its own cap back that a killed agent, or a failed call, has left slowed down.

@@ -43,6 +43,17 @@ struct DomainScheduling {
         }
     }
 
+    /// Raises the cap of a guest that is slowed down. A late call does no harm, because it never lowers a cap.
+    func raise(to wanted: Int) throws(XenFailure) {
+        let store: XenStore = try XenStore(context.library)
+        try lock.mutex.withLock { _ throws(XenFailure) in
+            guard let own: Int = store.number(ownCapPath), let present: Int = cap() else { return }
+            let raised: Int = Self.lower(own, wanted)
+            guard present != 0, present < raised else { return }
+            try tellXen(cap: raised, weight: nil, "raise the guest's cap")
+        }
+    }
+
     /// Gives the guest its own cap back, if it is slowed down.
     func endSlowdown() throws(XenFailure) {
         let store: XenStore = try XenStore(context.library)
