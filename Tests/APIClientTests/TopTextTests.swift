@@ -83,6 +83,31 @@ struct TopTextTests {
                 """)
     }
 
+    @Test("a user of a repository has its part of the requests, if that is larger than its part of the traffic")
+    func showsRequests() {
+        var flood = RepositoryUserDocument(kind: "machine", traffic: 0)
+        flood.name = "db01"
+        flood.operations = 900
+        var main = RecentRepositoryDocument(
+            name: "main", traffic: 1e6, users: [flood, RepositoryUserDocument(kind: "backup", traffic: 1e6)])
+        main.operations = 1_000
+
+        let text = RecentUsageText.repositories(of: RecentUsageDocument(repositories: [main])).text(in: TextStyle(hasHeadings: false))
+
+        #expect(text.contains("db01 90 % of requests, a backup 100 % of traffic"), "\(text)")
+    }
+
+    @Test("programs get the load beside the list")
+    func printsUsage() throws {
+        let result = ListWithUsage(Page(servers), usage: RecentUsageDocument(missing: ["delta"]))
+
+        let json = try JSONPrinter.line(of: result)
+
+        #expect(json.hasPrefix(#"{"servers":[{"#), "\(json)")
+        #expect(json.contains(#""usage":{"machines":[],"missing":["delta"]"#), "\(json)")
+        #expect(result.names == ["alpha", "bravo", "charlie"])
+    }
+
     @Test("a name with a typing error is matched to the nearest name, an unrelated one is not")
     func findsNames() {
         let names = ["web01", "web02", "erp-db01"]

@@ -12,6 +12,7 @@ private struct Scene {
     var server = RecentServerDocument(name: "alpha")
     var neighbours: [RepositoryUserDocument] = []
     var missing: [String] = []
+    var busierOperations: Double?
 
     init() {
         machine.waitingProcessors = 0.02
@@ -35,7 +36,7 @@ private struct Scene {
     var usage: RecentUsageDocument {
         var measured = machine
         measured.disks = [disk]
-        measured.disks[0].isAtLimit = disk.reachedLimit(of: machine.limits) == nil ? nil : true
+        measured.disks[0].isAtLimit = disk.reachesLimit(of: machine.limits, busierOperations: busierOperations) ? true : nil
         let users = neighbours + [RepositoryUserDocument(.machine, 1, "web01", traffic: 2e6, operations: disk.operations)]
         var main = RecentRepositoryDocument(name: "main", traffic: users.reduce(0) { $0 + $1.traffic }, users: users)
         main.operations = disk.operations
@@ -125,6 +126,61 @@ struct DiagnosisTests {
         #expect(reached.summary == "Its disk xvda is at its limit. The limit is 100 reads and 100 writes in a second.")
         #expect(inBursts.summary.contains("That includes the wait under its limit."))
         #expect(scene.diagnosis.summary == "Its disk xvda is at its limit. The limit is 2 MiB in a second.")
+    }
+
+    @Test("a long queue of a small demand is slow storage, and opens the alert")
+    func findsVerySlowStorage() {
+        var scene = Scene()
+        scene.setDisk(latency: 400, operations: 150)
+        #expect(scene.causes == ["storage-slow"])
+        #expect(scene.load.waitsForStorage == true)
+
+        scene.disk.written = 1e8
+
+        #expect(scene.causes == ["disk-busy"])
+    }
+
+    @Test("only the busier direction reaches a limit of requests")
+    func countsDirections() {
+        var scene = Scene()
+        scene.machine.limits = LimitsDocument()
+        scene.machine.limits?.diskIOPS = 100
+        scene.setDisk(latency: 80, operations: 120)
+        scene.busierOperations = 60
+        #expect(scene.causes == ["storage-slow"])
+
+        scene.busierOperations = 98
+
+        #expect(scene.causes == ["disk-limit"])
+    }
+
+    @Test("a cap or a limit that the machine hardly uses explains no wait")
+    func ignoresFarLimits() {
+        var scene = Scene()
+        scene.machine.limits = LimitsDocument()
+        scene.machine.limits?.diskIOPS = 20_000
+        scene.machine.limits?.diskMiBPerSecond = 500
+        scene.setDisk(latency: 80, operations: 20)
+        #expect(scene.load.waitsForStorage == true)
+        #expect(!scene.diagnosis.summary.contains("limit"))
+
+        scene.machine.cap = 150
+        scene.machine.runningProcessors = 0.2
+        scene.machine.waitingProcessors = 1.5
+
+        #expect(scene.load.waitsForProcessors == true)
+    }
+
+    @Test("a machine that floods its repository with small requests is its largest user, and blames no neighbour")
+    func findsOwnFlood() {
+        var scene = Scene()
+        scene.setDisk(latency: 32, operations: 5_000)
+        scene.neighbours = [RepositoryUserDocument(.machine, 2, "db01", traffic: 2e7, operations: 200)]
+
+        let sum = RecentUsageDocument(sumOf: [scene.usage], missing: [])
+
+        #expect(scene.causes == ["disk-busy"])
+        #expect(sum.repositories.first?.users.first?.name == "web01")
     }
 
     @Test("an interface counts only near its limit")
@@ -321,8 +377,8 @@ struct DiagnosisTests {
 
         #expect(main.latencyMs == 8)
         #expect(main.operations == 200)
-        #expect(main.users.map(\.name) == ["files01", "web01"])
-        #expect(main.users.map(\.traffic) == [9e6, 4e6])
-        #expect(main.users.map(\.operations) == [nil, 200])
+        #expect(main.users.map(\.name) == ["web01", "files01"])
+        #expect(main.users.map(\.traffic) == [4e6, 9e6])
+        #expect(main.users.map(\.operations) == [200, nil])
     }
 }

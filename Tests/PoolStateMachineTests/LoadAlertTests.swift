@@ -71,7 +71,7 @@ struct LoadAlertTests {
         #expect(pool.codes == [] && pool.messages == 2)
     }
 
-    @Test("a slow repository is one alert, and machines that join one by one cause one further message")
+    @Test("a slow repository is one alert, and machines that join one by one cause at most one message in two minutes")
     func hasOneAlert() throws {
         var pool = try WatchedPool()
         var loads: [VirtualMachineID: MachineLoad] = [:]
@@ -83,7 +83,25 @@ struct LoadAlertTests {
         pool.pass(minutes: 25, loads)
 
         #expect(pool.open.count == 1 && pool.open.allSatisfy { $0.includes(.alertStorageSlow(repository: "main")) })
-        #expect(pool.machines == [loads.keys.sorted()] && pool.messages == 2)
+        #expect(pool.machines == [loads.keys.sorted()] && pool.messages <= 11)
+    }
+
+    @Test("a further machine enters an open alert, and a deleted one leaves it, after two minutes")
+    func followsMachines() throws {
+        var pool = try WatchedPool()
+        let web = try pool.scene.runMachine("web", memory: 100, on: PoolScene.one)
+        let shop = try pool.scene.runMachine("shop", memory: 100, on: PoolScene.one)
+        let waiting = load(waitsForProcessors: true)
+        pool.pass(minutes: 10, [web: waiting])
+
+        pool.pass(minutes: 13, [web: waiting, shop: waiting])
+        #expect(pool.machines == [[web, shop]])
+        try pool.scene.stop(web, force: true)
+        pool.scene.observe(web, .stopped(.requested, cause: .empty))
+        pool.scene.apply(.deleteMachine(web))
+        pool.pass(minutes: 3, [shop: waiting])
+
+        #expect(pool.machines == [[shop]])
     }
 
     @Test("an alert outlasts a new master and missing measurements, and ends with a stop of its machine")
@@ -201,7 +219,7 @@ struct LoadAlertTests {
         arguments: [
             ([40, 43, 46, 49, 52, 55, 58, 61], true), ([50, 54, 58, 58, 58, 62, 66, 70], true), ([40, 42, 44, 46, 48, 50, 52, 54], false),
             ([10, 10, 10, 10, 10, 10, 10, 85], false), ([10, 10, 45, 80, 80, 81, 81, 81], false), ([60, 65, 70, 75, 80, 85], false),
-            ([60, 64, 68, 72, 60, 64, 68, 72], false),
+            ([60, 64, 68, 72, 60, 64, 68, 72], true), ([70, 74, 78, 82, 50, 54, 58, 62], true), ([60, 64, 60, 64, 60, 64, 60, 64], false),
         ] as [([Int], Bool)])
     func predicts(percents: [Int], fillsUp: Bool) throws {
         var pool = try WatchedPool()

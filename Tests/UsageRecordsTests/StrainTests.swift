@@ -18,7 +18,7 @@ struct StrainTests {
     /// In each second: half a CPU waits, 100 requests take 40 ms each, 2 packets are dropped, and Domain-0 is idle for a quarter.
     private func record(_ history: UsageHistory, step: Int64, timing: DiskTiming? = nil, backup: Int64? = nil) async throws {
         let seconds = UInt64(15 * step)
-        var disk = DiskUsage(name: "xvda", readBytes: 1 + 1_000 * seconds, writtenBytes: 0, reads: 0, writes: 0)
+        var disk = DiskUsage(name: "xvda", readBytes: 1 + 1_000 * seconds, writtenBytes: 0, reads: 3 * seconds, writes: seconds)
         // The time overflows in the first step.
         disk.timing = timing ?? DiskTiming(requests: 100 * seconds, milliseconds: UInt32.max &+ UInt32(4_000 * seconds))
         var interface = InterfaceUsage(name: "0", receivedBytes: 0, sentBytes: 0, receivedPackets: 5 * seconds, sentPackets: seconds)
@@ -67,6 +67,7 @@ struct StrainTests {
 
         #expect(first?.machines[Self.machine]?.disks.map(\.strain.latencyMilliseconds) == [40])
         #expect(recent.machines[Self.machine]?.busiestProcessor == 0.75)
+        #expect(recent.machines[Self.machine]?.disks.first?.busierOperations == 75)
         #expect(recent.jobs == [Self.backup: 100])
         #expect(recent.machines[Self.machine]?.packets == 6 && recent.machines[Self.machine]?.guestMemory == 0.75)
         #expect(await history.recentUse(at: .zero + .seconds(150)) == nil)

@@ -10,6 +10,8 @@ package struct MachineUse: Hashable, Sendable {
         package var strain: Strain
         /// Whether it had requests throughout the last step, and finished none.
         package let isStalled: Bool
+        /// The requests per second in the busier direction. Nil if the directions or the times of its requests are unknown.
+        package var busierOperations: Double?
     }
 
     package internal(set) var level: UsageLevel
@@ -67,6 +69,7 @@ extension MachineUse {
             let level: UsageLevel = UsageMean(of: same.map(\.level)).level
             mean.disks[place].traffic = level.traffic
             mean.disks[place].strain = level.strain
+            mean.disks[place].busierOperations = Self.average(of: same.compactMap(\.busierOperations))
         }
         return mean
     }
@@ -125,6 +128,12 @@ private struct CounterChange {
         strain[.diskOperations] = operations
         strain[.waitingRequests] = Double(now.milliseconds &- (before?.milliseconds ?? 0)) / 1_000 / seconds
         let isStalled: Bool = before?.requests == now.requests && now.inFlight > 0 && (before?.inFlight ?? 0) > 0
-        return MachineUse.Disk(name: name, traffic: traffic, strain: strain, isStalled: isStalled)
+        var use: MachineUse.Disk = MachineUse.Disk(name: name, traffic: traffic, strain: strain, isStalled: isStalled)
+        // The timed requests have no direction, so the guest's own requests give the ratio.
+        let reads: Double = rate { disk(of: $0)?.reads } ?? 0
+        let writes: Double = rate { disk(of: $0)?.writes } ?? 0
+        if reads + writes > 0 { use.busierOperations = operations * max(reads, writes) / (reads + writes) }
+        if operations == 0 { use.busierOperations = 0 }
+        return use
     }
 }

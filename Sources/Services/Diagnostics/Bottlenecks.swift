@@ -67,7 +67,7 @@ struct Bottlenecks {
                 remedy: "Check the connection of server \(machine.server) to \(storage(of: stalled)).")
         }
         guard let slowest: RecentDiskDocument = machine.slowestDisk else { return nil }
-        let limit: String = machine.limitsDisks ? " That includes the wait under its limit." : ""
+        let limit: String = slowest.isNearLimit(of: machine.limits) ? " That includes the wait under its limit." : ""
         let wait: String = "Its disk \(slowest.name) waits \(whole(slowest.latencyMs ?? 0)) ms for each request.\(limit)"
         if let repository: RecentRepositoryDocument = repositories.first(where: { $0.name == slowest.repository }),
             let neighbour: BottleneckDocument = neighbour(in: repository, wait)
@@ -76,8 +76,9 @@ struct Bottlenecks {
         }
         let traffic: Double = (slowest.read ?? 0) + (slowest.written ?? 0)
         let demand: String = "\(whole(slowest.operations ?? 0)) requests and \(whole(traffic / 1e6)) MB in a second"
-        // A guest that keeps a long queue waits mostly for its own requests.
-        if slowest.waitingRequests ?? 0 >= 8, slowest.operations ?? 0 >= 100 {
+        // A guest that keeps a long queue waits mostly for its own requests. But slow storage makes a long queue of a small demand too.
+        let isLarge: Bool = (slowest.operations ?? 0) >= 500 || traffic >= 3e7
+        if isLarge, slowest.waitingRequests ?? 0 >= 8 {
             return finding(
                 .diskBusy, wait, "The guest itself keeps the disk busy, with \(demand).",
                 remedy: "Look for the busy program in the guest, or move the disk to faster storage.")
@@ -89,7 +90,7 @@ struct Bottlenecks {
 
     private func storage(of disk: RecentDiskDocument) -> String { disk.repository.map { "repository \($0)" } ?? "the disk's storage" }
 
-    /// The finding if other machines and jobs cause most of the traffic of a repository, or most of its requests.
+    /// The finding if other machines and jobs cause most of the load of a repository.
     private func neighbour(in repository: RecentRepositoryDocument, _ wait: String) -> BottleneckDocument? {
         let foreign: [RepositoryUserDocument] = repository.users.filter { $0.kind != "machine" || $0.id != machine.id }
         let total: StorageDemand = StorageDemand(of: repository.users)
@@ -101,8 +102,7 @@ struct Bottlenecks {
         }
         let spread: String = "Move this disk, or those of busy machines, to another repository."
         let kind: RepositoryUserDocument.Kind? = RepositoryUserDocument.Kind(rawValue: largest.kind)
-        let weight: Double = foreign.reduce(0) { $0 + $1.weight }
-        guard largest.weight >= 0.5 * weight, kind != .others else {
+        guard largest.weight >= 0.5 * sum.weight, kind != .others else {
             return finding(.repositoryLoaded, wait, "Other machines and jobs cause \(part(sum))", remedy: spread)
         }
         let cause: String = "causes \(part(StorageDemand(of: [largest])))"

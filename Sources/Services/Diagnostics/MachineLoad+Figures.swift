@@ -18,13 +18,16 @@ extension MachineLoad {
         figures[.guestMemory] = machine.guestMemory.flatMap { Self.whole(100 * $0) }
         if let waiting: Double = machine.waitingProcessors {
             figures[.processorWait] = Self.whole(100 * waiting / processors)
-            // A cap lets the CPUs wait in each burst, also if their average stays below it.
+            // A cap lets the CPUs wait in each burst, also if their average stays well below it.
+            let used: Double = 100 * machine.runningProcessors
             let isCapped: Bool = machine.cap.map { $0 / 100 < machine.virtualCPUs } ?? false
-            waitsForProcessors = has(.processorsWait) && !isCapped
+            let isNearCap: Bool = isCapped && used >= 0.25 * Double(machine.cap ?? 0)
+            waitsForProcessors = has(.processorsWait) && !isNearCap
         }
         guard machine.disks.isEmpty || machine.disks.contains(where: { $0.waitingRequests != nil }) else { return }
         let stalled: RecentDiskDocument? = machine.disks.first(where: \.isStalled)
-        let slow: RecentDiskDocument? = has(.storageSlow) && !machine.limitsDisks ? machine.slowestDisk : nil
+        let isLimited: Bool = machine.slowestDisk?.isNearLimit(of: machine.limits) ?? false
+        let slow: RecentDiskDocument? = has(.storageSlow) && !isLimited ? machine.slowestDisk : nil
         let waiting: RecentDiskDocument? = stalled ?? slow.flatMap { ($0.latencyMs ?? 0) >= Self.alarmingMilliseconds ? $0 : nil }
         waitsForStorage = waiting != nil
         slowRepository = waiting?.repository.flatMap { repositories[$0] }

@@ -1,22 +1,42 @@
 import APIDocuments
 
 extension RecentDiskDocument {
+    /// Whether its requests wait under a limit. A limit counts each direction separately.
+    ///
+    /// - Parameter busierOperations: the requests per second in the busier direction. Without them, all requests count.
+    func reachesLimit(of limits: LimitsDocument?, busierOperations: Double?) -> Bool {
+        guard waitingRequests ?? 0 >= 0.5 else { return false }
+        return uses(0.9, ofRate: limits?.diskMiBPerSecond) || uses(0.9, ofCount: limits?.diskIOPS, busierOperations ?? operations)
+    }
+
+    /// A limit lets requests wait in each burst, also if their average stays well below it.
+    func isNearLimit(of limits: LimitsDocument?) -> Bool {
+        uses(0.25, ofRate: limits?.diskMiBPerSecond) || uses(0.25, ofCount: limits?.diskIOPS, operations)
+    }
+
     /// The limit under which its requests wait, in words. Nil if there is none.
-    func reachedLimit(of limits: LimitsDocument?) -> String? {
-        // A disk can come near the sum of both directions without any wait.
-        guard waitingRequests ?? 0 >= 0.5 else { return nil }
-        if let count: Int = limits?.diskIOPS, operations ?? 0 >= 0.9 * Double(count) { return "\(count) reads and \(count) writes" }
-        guard let rate: Int = limits?.diskMiBPerSecond, max(read ?? 0, written ?? 0) >= 0.9 * Double(rate) * 1_048_576 else { return nil }
-        return "\(rate) MiB"
+    fileprivate func reachedLimit(of limits: LimitsDocument?) -> String? {
+        guard isAtLimit == true else { return nil }
+        if let rate: Int = limits?.diskMiBPerSecond, uses(0.9, ofRate: rate) { return "\(rate) MiB" }
+        guard let count: Int = limits?.diskIOPS else { return nil }
+        return "\(count) reads and \(count) writes"
+    }
+
+    private func uses(_ share: Double, ofRate mebibytes: Int?) -> Bool {
+        guard let mebibytes else { return false }
+        let bytes: Double = max(read ?? 0, written ?? 0)
+        return bytes >= share * Double(mebibytes) * 1_048_576
+    }
+
+    private func uses(_ share: Double, ofCount count: Int?, _ requests: Double?) -> Bool {
+        guard let count, let requests else { return false }
+        return requests >= share * Double(count)
     }
 }
 
 extension RecentMachineDocument {
     /// The findings for a disk and for an interface that are at their limits.
     var reachedLimits: [BottleneckDocument?] { [diskAtLimit, interfaceAtLimit] }
-
-    /// A limit lets requests wait in each burst, also if their average stays below it.
-    var limitsDisks: Bool { limits?.diskIOPS != nil || limits?.diskMiBPerSecond != nil }
 
     private var diskAtLimit: BottleneckDocument? {
         for disk in disks {

@@ -73,7 +73,7 @@ extension RecentMachineDocument {
             disk.operations = measured.strain[.diskOperations]?.brief
             disk.waitingRequests = measured.strain[.waitingRequests]?.brief
             disk.latencyMs = measured.strain.latencyMilliseconds?.brief
-            disk.isAtLimit = disk.reachedLimit(of: limits) == nil ? nil : true
+            disk.isAtLimit = disk.reachesLimit(of: limits, busierOperations: measured.busierOperations) ? true : nil
             return disk
         }
     }
@@ -97,7 +97,7 @@ extension RecentRepositoryDocument {
             if !requests.isEmpty { user.operations = requests.reduce(0, +).brief }
             merged.append(user)
         }
-        merged.sort { ($1.traffic, $0.kind, $0.id ?? 0) < ($0.traffic, $1.kind, $1.id ?? 0) }
+        merged.sort { ($1.weight, $0.kind, $0.id ?? 0) < ($0.weight, $1.kind, $1.id ?? 0) }
         self.init(name: name, traffic: merged.reduce(0) { $0 + $1.traffic }, users: merged)
         operations = strain[.diskOperations]?.brief
         latencyMs = strain.latencyMilliseconds?.brief

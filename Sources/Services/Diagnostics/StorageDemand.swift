@@ -4,14 +4,17 @@ import APIDocuments
 struct StorageDemand {
     private let traffic: Double
     private let operations: Double
+    let weight: Double
 
     init(of users: [RepositoryUserDocument]) {
         traffic = users.reduce(0) { $0 + $1.traffic }
         operations = users.reduce(0) { $0 + ($1.operations ?? 0) }
+        weight = users.reduce(0) { $0 + $1.weight }
     }
 
-    /// Whether it is half of the whole by one of the two measures, and large enough to slow storage down.
+    /// Whether it outweighs the rest, is half of the whole by one of the two measures, and is large enough to slow storage down.
     func dominates(_ whole: StorageDemand) -> Bool {
+        guard weight > 0.5 * whole.weight else { return false }
         if traffic >= 1e6, traffic >= 0.5 * whole.traffic { return true }
         return operations >= 100 && operations >= 0.5 * whole.operations
     }

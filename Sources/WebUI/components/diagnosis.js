@@ -44,9 +44,13 @@ function nameOf({ kind, name }) {
 }
 
 /** @param {API.RecentRepository} repository */
-function usersOf({ users, traffic }) {
-  const largest = users.slice(0, 5).filter((user) => user.traffic > 0);
-  return largest.map((user) => `${nameOf(user)} ${Math.round((100 * user.traffic) / traffic)} %`).join(", ") || "–";
+function usersOf({ users, traffic, operations }) {
+  const parts = users.slice(0, 5).filter((user) => user.traffic > 0 || user.operations).map((user) => {
+    const ofTraffic = user.traffic > 0 ? user.traffic / traffic : 0;
+    const ofRequests = user.operations ? user.operations / Math.max(user.operations, operations ?? 0) : 0;
+    return `${nameOf(user)} ${Math.round(100 * Math.max(ofTraffic, ofRequests))} % of ${ofRequests > ofTraffic ? "requests" : "traffic"}`;
+  });
+  return parts.join(", ") || "–";
 }
 
 /**

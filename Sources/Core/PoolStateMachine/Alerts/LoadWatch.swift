@@ -12,7 +12,7 @@ package struct LoadWatch: Sendable {
 
     /// The time between two measurements.
     package static let interval: Duration = .seconds(60)
-    /// Machines enter and leave one by one, and each further machine causes a message. So an open alert changes only once in this time.
+    /// An open alert that keeps its machines changes only once in this time, for example when they migrate.
     private static let changeHold: Duration = .seconds(1_800)
 
     /// By the subject of the alert. A sound machine has an entry only while the alert has it.
@@ -53,7 +53,11 @@ package struct LoadWatch: Sendable {
             let affected: [StoredMachine] = known(of: condition.subject, listed).compactMap { id, streak in
                 streak.isAffected ? state.machines.stored(id) : nil
             }
-            return condition.finding(about: affected, in: state, hold: listed == nil ? .zero : Self.changeHold)
+            guard let listed else { return condition.finding(about: affected, in: state, hold: .zero) }
+            let ids: [VirtualMachineID] = affected.map { $0.machine.id }
+            // Each further machine causes a message, so machines that enter at about the same time are collected.
+            let hold: Duration = ids.sorted() == listed.machines ? Self.changeHold : Duration.seconds(120)
+            return condition.finding(about: affected, in: state, hold: hold)
         }
     }
 

@@ -18,7 +18,7 @@ package struct SpaceHistory: Hashable, Sendable {
 
     /// The notes around seven days.
     private static let mostNotes: Int = 8
-    /// The days of the largest growth do not count, so that single imports predict nothing.
+    /// So many days of the largest and of the smallest growth do not count. Single imports and cleanups then change no prediction.
     private static let ignoredDays: Int = 2
     private static let minutesOfDay: Int64 = 1_440
 
@@ -61,6 +61,7 @@ package struct SpaceHistory: Hashable, Sendable {
         }
         steps.sort { ($0.mebibytes, $0.minutes) < ($1.mebibytes, $1.minutes) }
         steps.removeLast(Self.ignoredDays)
+        steps.removeFirst(Self.ignoredDays)
         let mebibytes: Int64 = steps.reduce(0) { $0 + $1.mebibytes }
         let minutes: Int64 = steps.reduce(0) { $0 + $1.minutes }
         return mebibytes * Self.minutesOfDay / minutes

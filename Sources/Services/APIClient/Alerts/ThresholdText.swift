@@ -7,7 +7,11 @@ package enum ThresholdText {
 
         package func text(in style: TextStyle) -> String {
             guard thresholds.isEmpty, style.hasHeadings else { return ThresholdText.table(of: thresholds).text(in: style) }
-            return "The pool has no threshold. To add one, read `ovm alert threshold set --help`.\n"
+            return """
+                You see no threshold. An account that sees only a part of the pool never sees one.
+                A manager can add a threshold: read `ovm alert threshold set --help`.
+
+                """
         }
     }
 

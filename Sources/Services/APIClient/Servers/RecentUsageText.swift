@@ -23,9 +23,7 @@ package enum RecentUsageText {
             .init("REPOSITORY"), .init("IOPS", .right), .init("TRAFFIC", .right), .init("LATENCY", .right), .init("LOADED BY"),
         ])
         for repository in usage.repositories {
-            let users: [String] = repository.users.prefix(3).filter { $0.traffic > 0 }.map { user in
-                "\(name(of: user)) \(percent(user.traffic / repository.traffic))"
-            }
+            let users: [String] = repository.users.prefix(3).compactMap { part(of: $0, in: repository) }
             table.add([
                 repository.name, whole(repository.operations), rate(repository.traffic), time(repository.latencyMs),
                 users.isEmpty ? "-" : users.joined(separator: ", "),
@@ -69,6 +67,15 @@ package enum RecentUsageText {
             ])
         }
         return table
+    }
+
+    /// The user with its part of the traffic or of the requests, whichever is larger. Nil for an idle user.
+    private static func part(of user: RepositoryUserDocument, in repository: RecentRepositoryDocument) -> String? {
+        let requests: Double = user.operations ?? 0
+        let ofRequests: Double = requests > 0 ? requests / max(requests, repository.operations ?? 0) : 0
+        let ofTraffic: Double = user.traffic > 0 ? user.traffic / repository.traffic : 0
+        if ofRequests > ofTraffic { return "\(name(of: user)) \(percent(ofRequests)) of requests" }
+        return ofTraffic > 0 ? "\(name(of: user)) \(percent(ofTraffic)) of traffic" : nil
     }
 
     private static func name(of user: RepositoryUserDocument) -> String {

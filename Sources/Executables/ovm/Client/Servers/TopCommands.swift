@@ -48,7 +48,7 @@ struct ServerTopCommand: AsyncParsableCommand {
             let pool = try await client.pool()
             let usage: RecentUsageDocument? = try await client.recentUsage()
             let servers = TopText.sorted(try await client.servers().elements, by: top.sort, usage: usage)
-            try console.show(Page(servers)) {
+            try console.show(ListWithUsage(Page(servers), usage: usage)) {
                 ServerTopText(servers: TopText.table(of: servers, title: TopText.title(of: pool), usage: usage), usage: usage)
             }
         }
@@ -83,7 +83,7 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
             let servers = try await client.servers().elements
             let usage: RecentUsageDocument? = try await client.recentUsage()
             let machines = TopText.sorted(try await client.machines().elements, by: top.sort, servers: servers, usage: usage)
-            try console.show(Page(machines)) {
+            try console.show(ListWithUsage(Page(machines), usage: usage)) {
                 TopText.table(of: machines, servers: servers, title: TopText.title(of: pool), usage: usage)
             }
         }
