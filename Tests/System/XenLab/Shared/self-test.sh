@@ -137,7 +137,8 @@ part_faults() {
     cp -a "$store/three/$twin" "$store/three/copy$round"
     in_dom0 -2 "umount --lazy /srv/$twin /srv/$half"
     mounts 2 copy$round $twin
-    until_true $PATIENCE "is_seen $half 1"'
+    until_true $PATIENCE "is_seen $half 1"
+    until_true $PATIENCE "is_seen $twin"'
   needs "the test fails" '
     corrects_clocks
     helper_mode 644
