@@ -1,11 +1,12 @@
 # Functions for the scripts that compare ovm with `xl`. The pool's machine is named `guest`, and the domain of `xl` is named `own`.
+# shellcheck disable=SC2154 # agent-steps.sh sets these variables
 
 # agents SIGNAL: freezes the agents with STOP. `thaw` lets them run again.
 agents() { for id in $servers; do in_dom0 "-$id" "kill -$1 $(agent "$id")"; done; }
 thaw() {
   agents CONT
   # The write needs a master, and both servers.
-  until_true $PATIENCE "pool vm tag set guest thawed $SECONDS && reachable 1 && reachable 2"
+  until_true "$PATIENCE" "pool vm tag set guest thawed $SECONDS && reachable 1 && reachable 2"
   # All timers of the agents have run out meanwhile. That work belongs to no operation.
   sleep 10
 }
