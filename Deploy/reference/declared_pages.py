@@ -69,10 +69,11 @@ def alerts() -> str:
     messages = "".join(source for name, source in sources().items() if "/PoolModel/Messages/" in name)
     wordings = alert_wordings()
     rows = {}
-    for comment, name, code in re.findall(rf'(?m){COMMENT} *package static let (\w+) = Message\(\s*code: "([\w-]+)"', messages):
+    declaration = r"static let (\w+)(?:: Message)? = Message\("
+    for comment, name, code in re.findall(rf'(?m){COMMENT} *package {declaration}\s*code: "([\w-]+)"', messages):
         if parts := re.fullmatch(r"Alert (?:at once|after ([^:]+)): (.*)\.", " ".join(comment.replace("///", "").split())):
             rows[name] = [f"`{code}`", prose(parts[2]), parts[1] or "none", prose(wordings[code])]
-    check_findings({name: row[2] for name, row in rows.items()}, set(re.findall(r"static let (\w+) = Message\(", messages)))
+    check_findings({name: row[2] for name, row in rows.items()}, set(re.findall(declaration, messages)))
     introduction = """\
 A cause must last for its hold time. So a restart of an agent, or a short fault, sends nothing. A server that shuts down in order may be
 away for 30 minutes, and there are [further exceptions](../how-to/alerts.md#the-causes).

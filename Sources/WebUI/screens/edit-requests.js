@@ -28,7 +28,17 @@ export const WORDS = {
   diskMiBPerSecond: "limit of disk traffic", interfaceMbps: "limit of network traffic",
 };
 
-const NO_LIMITS = { cpuCap: 0, cpuWeight: 0, diskIOPS: 0, diskMiBPerSecond: 0, interfaceMbps: 0 };
+/**
+ * The value 0 means no limit.
+ * @param {API.Machine} machine
+ */
+const limitsOf = ({ limits }) => ({
+  cpuCap: limits?.cpuCap ?? 0,
+  cpuWeight: limits?.cpuWeight ?? 0,
+  diskIOPS: limits?.diskIOPS ?? 0,
+  diskMiBPerSecond: limits?.diskMiBPerSecond ?? 0,
+  interfaceMbps: limits?.interfaceMbps ?? 0,
+});
 
 /**
  * Whether the machine has a guest whose hardware cannot change.
@@ -48,8 +58,7 @@ export function valuesOf(machine, rules) {
   return {
     ...{ name, description, group, owner, memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs, os, firmware, bootOrder },
     ...{ autostart, startOrder, startDelaySeconds, display: Boolean(asksForDisplay), onCrash: requirements.onCrash, cpu },
-    ...NO_LIMITS,
-    ...machine.limits,
+    ...limitsOf(machine),
     protect: machine.protection?.setting ?? "auto",
     preferredServers: [...machine.preferredServers].sort(),
     rules: rules.filter(({ machines }) => machines.includes(name)).map((rule) => rule.name).sort(),

@@ -14,6 +14,8 @@ package struct LoadWatch: Sendable {
     package static let interval: Duration = .seconds(60)
     /// An open alert that keeps its machines changes only once in this time, for example when they migrate.
     private static let changeHold: Duration = .seconds(1_800)
+    /// A change of its machines cannot wait that long, because their owners must learn of it.
+    private static let machinesHold: Duration = .seconds(120)
 
     /// By the subject of the alert. A sound machine has an entry only while the alert has it.
     private var streaks: [String: [VirtualMachineID: Streak]] = [:]
@@ -56,7 +58,7 @@ package struct LoadWatch: Sendable {
             guard let listed else { return condition.finding(about: affected, in: state, hold: .zero) }
             let ids: [VirtualMachineID] = affected.map { $0.machine.id }
             // Each further machine causes a message, so machines that enter at about the same time are collected.
-            let hold: Duration = ids.sorted() == listed.machines ? Self.changeHold : Duration.seconds(120)
+            let hold: Duration = ids.sorted() == listed.machines ? Self.changeHold : Self.machinesHold
             return condition.finding(about: affected, in: state, hold: hold)
         }
     }
