@@ -61,7 +61,7 @@ struct MigrationTests {
         let host = SimulatedHypervisor(socketPath: "\(pool.directory(home))/simulated.sock")
         defer { host.close() }
         let domains = try await host.listDomains()
-        let domain: UInt32 = try #require(domains.first).domain
+        let domain: UInt32 = try #require(domains.first { $0.name == name }).domain
         var load: SimulatedLoad = SimulatedLoad()
         load.rewrittenMebibytes = 256
         load.rewriteRate = 1_000_000
