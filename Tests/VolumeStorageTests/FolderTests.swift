@@ -125,6 +125,35 @@ struct FolderTests {
         for copy in copies { #expect(status(copy.path).st_size == 1_049_088, "\(copy.file)") }
     }
 
+    @Test("a disk that has lost one sector is not copied", arguments: ["made", "adopted", "enlarged"])
+    func refusesShortenedDisk(origin: String) async throws {
+        let scene = try await Scene()
+        var old = scene.volume("disks/old.img")
+        await scene.perform(.create(old, size: Mebibytes(2)), attempt(5))
+        if origin != "made" {
+            truncate(old.path, 1_050_112)
+            await scene.perform(.adopt(old), attempt(6))
+        }
+        if origin == "enlarged" { await scene.perform(.resize(old, to: Mebibytes(3)), attempt(7)) }
+        old.size = Mebibytes(origin == "enlarged" ? 3 : 2)
+
+        let sound = await scene.perform(.copy(scene.volume("disks/a.img"), from: old, size: old.size), attempt(8))
+        truncate(old.path, status(old.path).st_size - 512)
+        let short = await scene.perform(.copy(scene.volume("disks/b.img"), from: old, size: old.size), attempt(9))
+
+        #expect(sound == .done(StorageFindings(size: old.size)))
+        #expect("\(short)".contains("has lost data: it ends 512 bytes before"), "\(short)")
+    }
+
+    @Test("a backup does not take the lost end of a file for a hole")
+    func findsLostPieces() throws {
+        let file = try OpenFolder.local("/tmp").makeNameless()
+        try file.setLength(1 << 20)
+
+        #expect(try PieceSet(dataOf: file, bytes: 1 << 20, StopSign()).members == [false])
+        #expect(throws: StorageStop.shrunk(file.path)) { _ = try PieceSet(dataOf: file, bytes: 9 << 20, StopSign()) }
+    }
+
     @Test("a length that would overflow in a sum is refused")
     func refusesHugeLength() throws {
         let path = "/dev/shm/ovm-length-\(UInt64.random(in: 0...UInt64.max))"

@@ -217,16 +217,20 @@ extension StorageEngine {
 
     /// Checks a disk before it is copied. A copy of a file that was cut short would have zeros instead of the lost data.
     func requireSound(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
-        try requireNotOutdated(volume, of: pool)
-        if volume.size > .zero { try requireWhole(volume, bytes: open(volume.file).length()) }
+        let known: VolumeNote? = try note(of: volume.file)
+        try requireNotOutdated(volume, of: pool, note: known)
+        guard volume.size > .zero else { return }
+        let least: Int64? = known?.names(volume.label, of: pool) == true ? known?.leastBytes(at: volume.size) : nil
+        try requireWhole(volume, bytes: open(volume.file).length(), least: least)
     }
 
-    func requireWhole(_ volume: VolumePlace, bytes: Int64) throws(StorageStop) {
-        guard bytes <= volume.size.bytes - (1 << 20) else { return }
+    /// - Parameter least: the exact length, if it is known. The pool rounds each size up to a whole MiB.
+    func requireWhole(_ volume: VolumePlace, bytes: Int64, least: Int64? = nil) throws(StorageStop) {
+        guard bytes < least ?? volume.size.bytes - (1 << 20) + 1 else { return }
         throw .other(
             """
-            \(volume.path) has lost data: it has \(Mebibytes(wholeIn: bytes)) of its \(volume.size). Check the repository \
-            (`ovm storage check`), and restore the disk from a backup.
+            \(volume.path) has lost data: it ends \((least ?? volume.size.bytes) - bytes) bytes before the end of its \(volume.size). Check \
+            the repository (`ovm storage check`), and restore the disk from a backup.
             """)
     }
 }

@@ -1,5 +1,4 @@
 import AgentPorts
-import CLinuxFiles
 import Glibc
 
 /// Some of the pieces of an image.
@@ -14,17 +13,10 @@ struct PieceSet: Hashable, Sendable {
     init(dataOf file: OpenFile?, bytes: Int64, _ stop: StopSign) throws(StorageStop) {
         self.init(bytes: bytes, isFull: file == nil)
         var offset: Int64 = 0
-        while let file, offset < bytes {
+        while let data: Range<Int64> = try file?.nextData(from: offset, before: bytes) {
             try stop.check()
-            let data = ovm_next_data(file.descriptor, offset)
-            if data < 0, errno == ENXIO { return }
-            let hole = data < offset ? -1 : ovm_next_hole(file.descriptor, data)
-            guard hole > data else {
-                insert(offset..<bytes)
-                return
-            }
-            insert(data..<hole)
-            offset = Int64(Self.count(in: hole)) * Self.pieceBytes
+            insert(data)
+            offset = Int64(Self.count(in: data.upperBound)) * Self.pieceBytes
         }
     }
 

@@ -87,21 +87,24 @@ struct DiskCopy {
 extension OpenFile {
     /// Returns the next part with data, or nil if only holes follow. Fails if the file now ends before `length`.
     func nextData(from offset: Int64, before length: Int64) throws(StorageStop) -> Range<Int64>? {
+        guard let data: Int64 = try firstData(from: offset, before: length) else { return nil }
+        let hole: Int64 = ovm_next_hole(descriptor, data)
+        return data..<(hole > data ? min(hole, length) : length)
+    }
+
+    /// The beginning of that part. The search for its end can take long in a file with many extents.
+    func firstData(from offset: Int64, before length: Int64) throws(StorageStop) -> Int64? {
         guard offset < length else { return nil }
-        let data = ovm_next_data(descriptor, offset)
-        if data < 0 {
-            let code = errno
-            if code == ENXIO {
-                // lseek(2) gives the same answer for the last hole and for an offset behind the end.
-                guard try self.length() >= length else { throw .shrunk(path) }
-                return nil
-            }
-            // Block devices and some file systems do not know their holes.
-            guard code == EINVAL || code == EOPNOTSUPP else { throw .system("read \(path)", code) }
-            return offset..<length
+        let data: Int64 = ovm_next_data(descriptor, offset)
+        guard data < 0 else { return data < length ? max(data, offset) : nil }
+        let code: Int32 = errno
+        if code == ENXIO {
+            // lseek(2) gives the same answer for the last hole and for an offset behind the end.
+            guard try self.length() >= length else { throw .shrunk(path) }
+            return nil
         }
-        let hole = ovm_next_hole(descriptor, data)
-        let end = hole < 0 ? length : min(hole, length)
-        return data < end ? data..<end : nil
+        // Block devices and some file systems do not know their holes.
+        guard code == EINVAL || code == EOPNOTSUPP else { throw .system("read \(path)", code) }
+        return offset
     }
 }

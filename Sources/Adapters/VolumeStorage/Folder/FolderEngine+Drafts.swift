@@ -46,7 +46,7 @@ extension FolderEngine {
         }
         if try Mebibytes(roundingUp: draft.status().bytes) < size { try draft.setLength(size.bytes) }
         try draft.sync()
-        let note = VolumeNote(volume.label, of: pool, job: attempt.job, digest: digest)
+        let note = VolumeNote(volume.label, of: pool, job: attempt.job, digest: digest, bytes: try draft.status().bytes)
         try folder.write(SmallDocument.encode(note), to: DraftName(location.name, attempt, .note).text)
         try stop.check()
         if !settings.isOnSMB(folder.descriptor) {

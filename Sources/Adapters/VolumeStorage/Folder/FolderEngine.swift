@@ -211,7 +211,7 @@ struct FolderEngine: FileEngine {
         guard let location = try find(volume.file), let file = try location.folder.open(location.name, O_RDONLY) else {
             throw missing(volume.file)
         }
-        let note = VolumeNote(volume.label, of: pool, job: attempt.job)
+        let note = VolumeNote(volume.label, of: pool, job: attempt.job, bytes: try file.status().bytes)
         try location.folder.replace(
             VolumeNote.name(for: location.name), with: SmallDocument.encode(note), by: DraftName(location.name, attempt, .note).text)
         try location.folder.sync()
@@ -223,8 +223,11 @@ struct FolderEngine: FileEngine {
             throw missing(volume.file)
         }
         guard try location.note()?.names(volume.label, of: pool) == true else { throw .foreign(location.path) }
-        if try file.status().bytes < size.bytes {
-            try file.setLength(size.bytes)
+        let length: Int64 = try file.status().bytes
+        // `VolumeNote.leastBytes` needs a whole MiB, also if another program has enlarged the file.
+        let wanted: Int64 = max(size, Mebibytes(roundingUp: length)).bytes
+        if length < wanted {
+            try file.setLength(wanted)
             try file.sync()
             LoopDevices.grow(below: place.location)
         }

@@ -16,6 +16,8 @@ struct VolumeNote: Codable, Hashable, Sendable {
     var sha256: String?
     /// In the bin of a folder: the pool's time of the deletion, in milliseconds. Release 0.1.0 neither writes nor reads it.
     var deleted: Int64?
+    /// In a folder: the length of the file when it got its name. Release 0.1.0 neither writes nor reads it.
+    var bytes: Int64?
 
     static func name(for volume: String) -> String { ".\(volume).json" }
 
@@ -28,13 +30,18 @@ struct VolumeNote: Codable, Hashable, Sendable {
     }
 
     func names(_ label: VolumeLabel, of pool: PoolID) -> Bool { self.pool == pool.description && volume == label.identity.description }
+
+    /// The least length of the file, if the pool knows it with this size. A resize ends at a whole MiB, and leaves the note as it is.
+    func leastBytes(at size: Mebibytes) -> Int64? {
+        bytes.map { (first: Int64) -> Int64 in first > size.bytes - (1 << 20) ? min(first, size.bytes) : size.bytes }
+    }
 }
 
 extension VolumeNote {
-    init(_ label: VolumeLabel, of pool: PoolID, job: TaskID, digest: SHA256Digest? = nil) {
+    init(_ label: VolumeLabel, of pool: PoolID, job: TaskID, digest: SHA256Digest? = nil, bytes: Int64? = nil) {
         self.init(
             pool: pool.description, volume: label.identity.description, job: job.number, name: label.name.text, kind: label.kind.rawValue,
-            sha256: digest?.hexadecimal)
+            sha256: digest?.hexadecimal, bytes: bytes)
     }
 }
 

@@ -1,4 +1,3 @@
-import CLinuxFiles
 import Glibc
 import ServerEnvironment
 
@@ -72,8 +71,12 @@ struct GuestMirror: Sendable {
     /// Returns the large holes of a disk. A block device knows none.
     func holes(of original: OpenFile, within ranges: [Range<Int64>]? = nil) -> [Range<Int64>] {
         MirrorTable.holes(within: ranges ?? [0..<sectors], of: sectors) { sector in
-            let data = ovm_next_data(original.descriptor, sector * 512)
-            return data >= 0 ? data / 512 : errno == ENXIO ? sectors : sector
+            do throws(StorageStop) {
+                return try original.firstData(from: sector * 512, before: sectors * 512).map { $0 / 512 } ?? sectors
+            } catch {
+                // The kernel then reads this part, and the mirror fails if it cannot.
+                return sector
+            }
         }
     }
 
