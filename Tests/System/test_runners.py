@@ -15,6 +15,7 @@ import run
 
 sys.path.append(str(Path(__file__).with_name("Benchmarks")))
 import instructions
+import ratios
 
 # The suite must not end before the runner has seen the signal. A program that starts just then misses the runner's own signal.
 INTERRUPT = "kill -TERM $PPID; timeout --foreground 20 tail -f /dev/null"
@@ -203,6 +204,38 @@ class InstructionCounts(unittest.TestCase):
     def test_a_missing_count_fails(self):
         self.assertTrue(instructions.faults({"a": 1}, {}))
         self.assertTrue(instructions.faults({}, {"a": 1}))
+
+
+class WorstRatios(unittest.TestCase):
+    def results(self, *rows):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()), "results")
+        ratios.save(folder / "a.json", [ratios.bounded(name, unit, own, "cp", other, **goal) for name, unit, own, other, goal in rows])
+        return folder
+
+    def summary(self, *arguments):
+        return subprocess.run([sys.executable, ratios.__file__, *arguments], capture_output=True, text=True)
+
+    def tables(self, *arguments):
+        return [table.splitlines()[2:] for table in self.summary(*arguments).stdout.split("\n\n") if table.startswith("|")]
+
+    def test_a_rate_counts_by_its_inverse_and_a_short_time_not_at_all(self):
+        folder = self.results(("fast", "MiB/s", 900, 100, {}), ("slow", "MiB/s", 100, 400, {}), ("long", "s", 3, 1, {}),
+                              ("short", "ms", 9, 1, {}))
+        self.assertEqual(self.tables(folder, "--count", "2"),
+                         [["| a: slow | cp | 4 (100 against 400 MiB/s) |", "| a: long | cp | 3 (3 against 1 s) |"]])
+
+    def test_before_and_after_have_their_own_worst_rows_and_the_missed_goals_follow(self):
+        before = self.results(("old", "s", 9, 1, {"most": 1}), ("rate", "1/s", 1, 1, {"least": 2}))
+        after = self.results(("old", "s", 1, 1, {"most": 1}), ("rate", "1/s", 1, 1, {"least": 2}), ("new", "s", 2, 1, {}))
+        self.assertEqual(self.tables(after, "--before", before, "--count", "1"), [
+            ["| a: old | cp | 9 (9 against 1 s) | 1 (1 against 1 s) |"], ["| a: new | cp | not measured | 2 (2 against 1 s) |"],
+            ["| a: rate | cp | 1 (1 against 1 1/s) | 1 (1 against 1 1/s) |"]])
+
+    def test_an_empty_folder_and_a_foreign_file_are_refused(self):
+        folder = self.results()
+        self.assertIn("has no results", self.summary(folder.parent).stderr)
+        (folder / "b.json").write_text("[]")
+        self.assertIn("b.json is no result", self.summary(folder).stderr)
 
 
 if __name__ == "__main__":

@@ -5,10 +5,10 @@ silence   from SIGSTOP of the master's agent to the next accepted write. No conn
 power     from a power cut to the first and to the last start of that server's two machines elsewhere, by the hosts' journals.
 reboot    the outcomes of the writes of three clients during `ovm pool reboot`.
 """
-import argparse, collections, json, os, random, signal, statistics, sys, time
+import argparse, collections, os, random, signal, statistics, sys, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "Chaos"))
-import judge
+import judge, ratios
 from servers import PROFILES, Failure, Site, Writer, enter_namespaces, now, read_back, running_on, wait
 
 
@@ -102,8 +102,7 @@ def main():
         figures = {name: parts[name](site, options) for name in options.only}
         for _, _, sentence in [*judge.overlaps(site.history()), *judge.lost_writes(site.history())]:
             raise Failure(sentence)
-    if options.json:
-        json.dump(figures, open(options.json, "w"), indent=2)
+    ratios.save(options.json, [], figures=figures)
 
 
 if __name__ == "__main__":

@@ -13,9 +13,10 @@ thread that writes to the disk's file. Its waits lack the time that `dmsetup` ta
 
 Simulated hosts have no `dm-era`, so these disks keep a clone as their base. The suite `bench-changes` measures the record of writes.
 """
-import argparse, glob, json, mmap, os, random, shutil, signal, subprocess, sys, tempfile, time
+import argparse, glob, mmap, os, random, shutil, signal, subprocess, sys, tempfile, time
 
-import bench, storage
+import bench, ratios, storage
+from ratios import bounded as row
 from storage import MEBIBYTE, run
 
 PIECE = 4 * MEBIBYTE
@@ -238,13 +239,6 @@ class Contest:
         return [row(f"snapshot of {mebibytes / 1024:g} GiB: longest wait", "s", longest, "the limit", 0.5, most=1)]
 
 
-def row(what, unit, own, rival, other, most=None, least=None):
-    """The goal is a limit for our figure, divided by the other one."""
-    ratio = own / other
-    goal, is_reached = (f"<= {most}", ratio <= most) if most else (f">= {least}", ratio >= least) if least else ("", None)
-    return storage.row(what, unit, own, rival, other, goal, is_reached) | {"ratio": round(ratio, 3)}
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
@@ -268,10 +262,8 @@ def main():
         rows = contest.restore()
         if not options.only_restore:
             rows += contest.daily() + contest.one_file() + contest.clones() + contest.stalled() + contest.snapshot()
-        storage.show([line | {"goal": f"{line['ratio']:.3f} {line['goal']}"} for line in rows])
-        if options.json:
-            with open(options.json, "w") as file:
-                json.dump({"cases": rows}, file, indent=2)
+        ratios.show(rows)
+        ratios.save(options.json, rows)
     finally:
         for one in reversed(started):
             one.stop()

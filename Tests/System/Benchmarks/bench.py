@@ -7,21 +7,26 @@ usage: bench.py OVM [--peers] [--seconds 4] [--repeats 5] [--json FILE]
 Prints a table, and writes it as JSON with --json. The column "others" shows how many cores other programs used. If this is not near 0,
 measure again.
 """
-import argparse, http.client, json, os, re, shutil, signal, ssl, statistics, subprocess, sys, tempfile, threading, time, urllib.error, urllib.request
+import argparse, concurrent.futures, functools, http.client, json, os, re, shutil, signal, ssl, statistics, subprocess, sys, tempfile
+import time, urllib.error, urllib.request
+
+import ratios
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TICKS = os.sysconf("SC_CLK_TCK")
 # The machines that are changed in turns. Of two changes of one vm.cfg at the same time, the pool refuses one.
 MACHINES = 500
+# An account may send 1,000 requests in a second. So wrk goes on to the next account after as many.
+ACCOUNTS = 50
 
-# Name, operation, number of clients, whether the requests go to a member that is not the master.
+# Name, operation, number of clients, whether the requests go to a member that is not the master, the goal for the rate against etcd.
 CASES = [
-    ("changes of a machine, 64 clients", "change", 64, False),
-    ("durable writes, 64 clients", "put", 64, False),
-    ("durable writes, 1 client", "put", 1, False),
-    ("linearizable reads, 64 clients", "get", 64, False),
-    ("linearizable reads, 1 client", "get", 1, False),
-    ("durable writes through another member, 64 clients", "put", 64, True),
+    ("changes of a machine, 64 clients", "change", 64, False, 1),
+    ("durable writes, 64 clients", "put", 64, False, 2),
+    ("durable writes, 1 client", "put", 1, False, None),
+    ("linearizable reads, 64 clients", "get", 64, False, 2),
+    ("linearizable reads, 1 client", "get", 1, False, None),
+    ("durable writes through another member, 64 clients", "put", 64, True, None),
 ]
 
 
@@ -69,7 +74,7 @@ class System:
 
 
 class Pool(System):
-    """Three agents with simulated hosts, from `ovm pool demo`."""
+    """Three agents with simulated hosts, from `ovm pool demo`. They have the default settings."""
 
     name = "ovm"
 
@@ -82,16 +87,22 @@ class Pool(System):
         self.token, self.servers = pool["token"], pool["servers"]
         self.context = ssl.create_default_context(cafile=self.servers[0]["data"] + "/certificates/authority.pem")
         self.context.check_hostname = False
-        # Otherwise the limit for requests would be measured.
-        self.restart(requestsPerSecond=1_000_000)
         self.ask("POST", "/v1/vms", {"configuration": "name = 'bench'\nmemory = 64\n"})
 
-    def restart(self, **settings):
-        """Restarts the agents with these settings in agent.json. The value None removes a setting."""
+    def pids(self):
+        return [server["pid"] for server in self.servers]
+
+    @functools.cached_property
+    def tokens(self):
+        """Those of new administrators."""
+        files = {f"client{number}": f"{self.folder}/client{number}.json" for number in range(ACCOUNTS)}
+        for name, file in files.items():
+            command = [self.program, "account", "create", name, "--role", "administrator", "--pool-file", file]
+            subprocess.run([*command, "--pool", f"{self.folder}/pool.json"], check=True, stdout=subprocess.DEVNULL)
+        return [json.load(open(file))["token"] for file in files.values()]
+
+    def restart(self):
         for server in self.servers:
-            file = server["data"] + "/agent.json"
-            changed = {name: value for name, value in (json.load(open(file)) | settings).items() if value is not None}
-            json.dump(changed, open(file, "w"))
             os.kill(server["pid"], signal.SIGTERM)
             wait("an agent to end", lambda: self.has_ended(server["pid"]))
             log = open(server["data"] + "/agent.log", "a")
@@ -134,7 +145,7 @@ class Pool(System):
 
 
 class Client:
-    """Sends requests on one connection."""
+    """Sends requests on one connection. It waits if it is over the limit of its account."""
 
     def __init__(self, pool):
         self.pool, self.connection = pool, None
@@ -147,8 +158,10 @@ class Client:
         self.connection.request(method, path, document and json.dumps(document), head)
         answer = self.connection.getresponse()
         text = answer.read()
+        if answer.status == 429:
+            time.sleep(int(answer.headers["Retry-After"]))
+            return self.send(method, path, document)
         if answer.status >= 300:
-            # Python ends only this thread, and prints the error.
             raise RuntimeError(f"{method} {path}: {text.decode()}")
         return json.loads(text)
 
@@ -157,28 +170,42 @@ class Client:
             self.connection.close()
 
 
+def send_all(pool, requests):
+    """Sends them on eight connections. A request is the arguments of `Client.send`."""
+
+    def send(share):
+        client = Client(pool)
+        for request in share:
+            client.send(*request)
+        client.close()
+
+    with concurrent.futures.ThreadPoolExecutor(8) as threads:
+        list(threads.map(send, [requests[start::8] for start in range(8)]))
+
+
 def fill(pool, total, **fields):
     """Creates machines until the pool has so many, with these further fields in each request. Returns the number of new ones."""
-    machines = total - pool.ask("GET", "/v1/pool")["machines"]["total"]
+    present = pool.ask("GET", "/v1/pool")["machines"]["total"]
+    names = [f"{('web', 'db', 'app', 'build')[number % 4]}{number:05}" for number in range(total - present)]
+    send_all(pool, [("POST", "/v1/vms", {"configuration": f"name = '{name}'\nmemory = 64\n"} | fields) for name in names])
+    return len(names)
 
-    def create(numbers):
-        client = Client(pool)
-        for number in numbers:
-            kind = ("web", "db", "app", "build")[number % 4]
-            client.send("POST", "/v1/vms", {"configuration": f"name = '{kind}{number:05}'\nmemory = 64\n"} | fields)
 
-    threads = [threading.Thread(target=create, args=(range(start, machines, 8),)) for start in range(8)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    return machines
+def fill_others(pool, count):
+    """Creates so many groups, accounts and rules."""
+    kinds = {
+        "group": lambda number: {},
+        "account": lambda number: {"role": "user", "groups": [f"group{number}"], "tokenDigest": os.urandom(32).hex()},
+        "rule": lambda number: {"kind": "anti-affinity", "strength": "soft", "tags": [f"role=r{number}"]},
+    }
+    for kind, fields in kinds.items():
+        send_all(pool, [("POST", f"/v1/{kind}s", {"name": f"{kind}{number}"} | fields(number)) for number in range(count)])
 
 
 class Etcd(System):
     """Three etcd servers with default settings, mutual TLS between them, and the JSON gateway for clients."""
 
-    name, token = "etcd", ""
+    name, tokens = "etcd", ["none"]
 
     def __init__(self, folder):
         super().__init__()
@@ -217,9 +244,9 @@ def run(system, operation, clients, is_other, seconds):
     """Runs wrk once. Also measures the processor time of the servers and of all other programs."""
     command = ["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "--timeout", "5s", "--latency", "-s", f"{HERE}/requests.lua", system.url(is_other),
                "--", system.name, operation]
+    environment = os.environ | {"TOKENS": " ".join(system.tokens), "MACHINES": str(MACHINES)}
     before, all_before, began = sum(map(processor_seconds, system.pids())), busy_seconds(), time.monotonic()
-    client = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              env=os.environ | {"TOKEN": system.token, "MACHINES": str(MACHINES)})
+    client = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=environment)
     output = client.stdout.read()
     usage = os.wait4(client.pid, 0)[2]
     client.returncode = 0
@@ -244,7 +271,7 @@ def measure(systems, options):
     for _ in range(options.repeats):
         for case in CASES:
             for system in systems:
-                runs.setdefault((case[0], system.name), []).append(run(system, *case[1:], options.seconds))
+                runs.setdefault((case[0], system.name), []).append(run(system, *case[1:4], options.seconds))
     rows = []
     for (case, system), found in runs.items():
         row = {key: statistics.median(one[key] for one in found) for key in found[0]}
@@ -264,14 +291,15 @@ def measure_other_member(pool, options):
 
 
 def measure_growth(program, folder, options):
-    """Returns the rate of writes with 10,000 machines, as a share of that with 10. Two new pools take turns."""
+    """Compares the rate of writes with 10,000 machines to that with 10. Two new pools take turns."""
     pools = []
     try:
         for machines in (10, 10_000):
             pools.append(Pool(program, tempfile.mkdtemp(dir=folder)))
             fill(pools[-1], machines)
         turns = [[run(pool, "put", 64, False, options.seconds)["rate"] for pool in pools] for _ in range(options.repeats)]
-        return sum(large for _, large in turns) / sum(small for small, _ in turns)
+        small, large = map(statistics.mean, zip(*turns))
+        return ratios.bounded("durable writes with 10,000 machines", "1/s", large, "10 machines", small)
     finally:
         for pool in pools:
             pool.stop()
@@ -284,14 +312,17 @@ def measure_simulation(program):
     return int(simulated) / float(used)
 
 
-def show(rows, memory, has_peers):
-    print(f"{'':<50} {'system':<6} {'per second':>10} {'p50 ms':>8} {'p99 ms':>8} {'CPU µs':>7} {'others':>6}" + ("  to etcd" if has_peers else ""))
-    etcd = {row["case"]: row["rate"] for row in rows if row["system"] == "etcd"}
+def against_etcd(rows):
+    rates = {(row["case"], row["system"]): row["rate"] for row in rows}
+    return [ratios.bounded(case, "1/s", rates[case, "ovm"], "etcd", rates[case, "etcd"], least=goal) for case, *_, goal in CASES]
+
+
+def show(rows, memory):
+    print(f"{'':<50} {'system':<6} {'per second':>10} {'p50 ms':>8} {'p99 ms':>8} {'CPU µs':>7} {'others':>6}")
     for row in rows:
-        ratio = f"  {row['rate'] / etcd[row['case']]:.2f}" if has_peers and row["system"] == "ovm" else ""
         failed = f"  {row['failed']} FAILED" if row["failed"] else ""
         print(f"{row['case']:<50} {row['system']:<6} {row['rate']:>10.0f} {row['p50Milliseconds']:>8.2f} {row['p99Milliseconds']:>8.2f} "
-              f"{row['serverMicroseconds']:>7.0f} {row['others']:>6.2f}{ratio}{failed}")
+              f"{row['serverMicroseconds']:>7.0f} {row['others']:>6.2f}{failed}")
     for system, found in memory.items():
         print(f"{system}: {', '.join(map(str, found['mebibytes']))} MiB resident after {found['writes']:,} writes")
 
@@ -318,17 +349,16 @@ def main():
         writes = {system.name: sum(row["requests"] for row in rows if row["system"] == system.name and "reads" not in row["case"]) for system in systems}
         memory = {system.name: {"mebibytes": [resident_mebibytes(pid) for pid in system.pids()], "writes": int(writes[system.name] * options.repeats)}
                   for system in systems}
-        show(rows, memory, options.peers)
+        show(rows, memory)
         other = measure_other_member(systems[0], options)
         print(f"ovm: through another member, {other:.2f} times as many writes as through the master")
         while systems:
             systems.pop().stop()
         growth, simulation = measure_growth(program, folder, options), measure_simulation(program)
-        print(f"ovm: with 10,000 machines, {growth:.2f} times as many writes as with 10")
         print(f"ovm simulate, 5 servers: {simulation:.0f} simulated seconds for each second of processor time")
-        if options.json:
-            figures = {"cases": rows, "memory": memory, "otherMember": other, "growth": growth, "simulation": simulation}
-            json.dump(figures, open(options.json, "w"), indent=2)
+        comparisons = (against_etcd(rows) if options.peers else []) + [growth]
+        ratios.show(comparisons)
+        ratios.save(options.json, comparisons, cases=rows, memory=memory, otherMember=other, simulation=simulation)
     finally:
         for system in systems:
             system.stop()

@@ -8,8 +8,9 @@ simulated, so each attachment starts a FUSE export, which takes longer than the 
 """
 import argparse, contextlib, glob, json, os, random, shutil, signal, statistics, subprocess, sys, tempfile
 
-import bench, storage
-from backup import PIECE, row
+import bench, ratios, storage
+from backup import PIECE
+from ratios import bounded as row
 from storage import MEBIBYTE, run
 
 MONITOR = "127.0.0.1:9789"
@@ -80,10 +81,8 @@ def main():
         pool = bench.Pool(os.path.abspath(options.program), folder)
         stack.callback(pool.stop)
         rows = measure(pool, folder, options.mebibytes)
-    storage.show([line | {"goal": f"{line['ratio']:.3f} {line['goal']}"} for line in rows])
-    if options.json:
-        with open(options.json, "w") as file:
-            json.dump({"cases": rows}, file, indent=2)
+    ratios.show(rows)
+    ratios.save(options.json, rows)
 
 
 if __name__ == "__main__":

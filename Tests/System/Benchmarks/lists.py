@@ -8,7 +8,6 @@ the other they wait for their start, because all servers are in maintenance.
 """
 import argparse
 import contextlib
-import json
 import os
 import statistics
 import subprocess
@@ -16,6 +15,10 @@ import tempfile
 import time
 
 import bench
+import ratios
+
+# The goal is the same cost as when none waits. The rest allows for noise.
+SAME = 1.2
 
 
 @contextlib.contextmanager
@@ -53,7 +56,9 @@ def idle_master(pool):
 def measure_forms(pool, options):
     bench.fill(pool, options.machines)
     turns = [(listing(pool)[0], listing(pool, "-o", "json")[0]) for _ in range(options.repeats)]
-    return {form: statistics.median(turn[place] for turn in turns) for place, form in enumerate(("table", "JSON"))}
+    times = dict(zip(("table", "JSON"), map(statistics.median, zip(*turns, strict=True)), strict=True))
+    what = f"vm ls with {options.machines:,} machines"
+    return [ratios.bounded(f"{what}, {form}", "ms", own, "the goal for 3,000", 250, most=1) for form, own in times.items()]
 
 
 def measure_waiting(quiet, crowded, options):
@@ -64,13 +69,14 @@ def measure_waiting(quiet, crowded, options):
     pools = (quiet, crowded)
     first = [listing(pool) for pool in pools]
     assert first[1][1].count(b"waiting to start") == created, "some machines do not wait"
-    rows = {"the first list, ms": [milliseconds for milliseconds, _ in first]}
-    cases = {"after a change, ms": after_change, "without a change, ms": lambda pool: listing(pool)[0],
-             "idle master, % of a core": idle_master}
+    rows = {("the first vm ls", "ms"): [milliseconds for milliseconds, _ in first]}
+    cases = {("vm ls after a change", "ms"): after_change, ("vm ls without a change", "ms"): lambda pool: listing(pool)[0],
+             ("a core of the idle master", "%"): idle_master}
     for name, case in cases.items():
         turns = [[case(pool) for pool in pools] for _ in range(options.repeats)]
         rows[name] = [statistics.median(found) for found in zip(*turns, strict=True)]
-    return {name: {"off": off, "waiting": waiting, "ratio": waiting / off} for name, (off, waiting) in rows.items()}
+    return [ratios.bounded(f"{name}, {options.waiting:,} machines wait", unit, waiting, "none waits", off, most=SAME)
+            for (name, unit), (off, waiting) in rows.items()]
 
 
 def main():
@@ -85,17 +91,11 @@ def main():
         parser.error("--waiting must be at least --machines, because the same pool grows")
     program = os.path.abspath(options.program)
     with running(program) as quiet:
-        forms = measure_forms(quiet, options)
-        for form, milliseconds in forms.items():
-            print(f"vm ls with {options.machines:,} machines, {form}: {milliseconds:.0f} ms (goal: 250 ms with 3,000)", flush=True)
+        rows = measure_forms(quiet, options)
         with running(program) as crowded:
-            waiting = measure_waiting(quiet, crowded, options)
-    print(f"{f'{options.waiting:,} machines':<26} {'off':>8} {'waiting':>8} {'ratio':>6} (goal: 1)")
-    for name, row in waiting.items():
-        print(f"{name:<26} {row['off']:>8.1f} {row['waiting']:>8.1f} {row['ratio']:>6.2f}")
-    if options.json:
-        with open(options.json, "w") as file:
-            json.dump({"milliseconds": forms, "waiting": waiting}, file, indent=2)
+            rows += measure_waiting(quiet, crowded, options)
+    ratios.show(rows)
+    ratios.save(options.json, rows)
 
 
 if __name__ == "__main__":

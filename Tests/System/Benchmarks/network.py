@@ -8,6 +8,8 @@ firewall: a test of HostNetworks keeps the files in its folder Golden equal to t
 """
 import argparse, contextlib, json, os, statistics, subprocess
 
+import ratios
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 GOAL = 0.9
 # Xen's netback hands over large segments too. A guest without its drivers sends single frames.
@@ -82,8 +84,9 @@ def main():
             f"TCP in {name.replace('_', ' ')}: {found['filtered_gigabits']:.2f} Gbit/s with filters, "
             f"{found['plain_gigabits']:.2f} without; "
             f"ratio {found['ratio']:.2f} ({found['lowest_ratio']:.2f} to {found['highest_ratio']:.2f}; goal: {GOAL})")
-    if arguments.json:
-        json.dump(figures, open(arguments.json, "w"), indent=1)
+    rows = [ratios.bounded(f"TCP in {name.replace('_', ' ')}", "Gbit/s", found["ratio"] * found["plain_gigabits"], "a plain bridge",
+                           found["plain_gigabits"], least=GOAL) for name, found in figures.items()]
+    ratios.save(arguments.json, rows, figures=figures)
 
 
 main()

@@ -9,12 +9,12 @@ only when it opens one.
 Each figure is the time from a click or a key until the next picture that shows its effect. Three agents, the browser and the client that makes the
 changes share this computer, so look at the column "others" of the other benchmarks before you compare two runs.
 """
-import argparse, contextlib, json, os, re, statistics, sys, tempfile, threading, time
+import argparse, contextlib, os, re, statistics, sys, tempfile, threading, time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE), str(HERE.parent / "Web")]
-import bench  # noqa: E402
+import bench, ratios  # noqa: E402
 from conftest import Screen, launch  # noqa: E402
 from playwright.sync_api import sync_playwright  # noqa: E402
 from test_screens import FOLLOW  # noqa: E402
@@ -155,7 +155,8 @@ def measure_ratios(small, large, options):
     # The first turn only fills the caches of the browser.
     turns = [[site.first_steps() for site in (small, large)] for _ in range(options.repeats + 1)][1:]
     medians = {name: [statistics.median(turn[place][name] for turn in turns) for place in (0, 1)] for name in turns[0][0]}
-    return {name: {"small": round(few, 1), "large": round(many, 1), "ratio": round(many / few, 2)} for name, (few, many) in medians.items()}
+    return [ratios.bounded(f"{name}, {large.total:,} machines", "ms", many, f"{small.total} machines", few, most=GOALS.get(name))
+            for name, (few, many) in medians.items()]
 
 
 def measure_steps(site, options):
@@ -187,19 +188,15 @@ def main():
             pool = bench.Pool(os.path.abspath(options.program), stack.enter_context(tempfile.TemporaryDirectory(prefix="ovm-bench-")))
             stack.callback(pool.stop)
             sites.append(Site(pool, browser, total, options.changes))
-        ratios = measure_ratios(*sites, options)
+        rows = measure_ratios(*sites, options)
         times = {} if options.only_ratios else measure_steps(sites[1], options)
     rates = [sum(site.changes) / site.seconds for site in sites]
     for site, rate in zip(sites, rates):
         print(f"{site.total:,} virtual machines, {rate:.0f} changes per second")
-    for name, found in ratios.items():
-        goal = f" (goal: at most {GOALS[name]})" if name in GOALS else ""
-        print(f"{name:<20} {found['large']:>7.1f} ms against {found['small']:>7.1f} ms with {SMALL_POOL}: {found['ratio']:.2f}{goal}")
+    ratios.show(rows)
     for name, found in times.items():
         print(f"{name:<20} median {found['median']:>7.1f} ms   worst {found['worst']:>7.1f} ms")
-    if options.json:
-        with open(options.json, "w") as file:
-            json.dump({"changesPerSecond": rates[1], "ratios": ratios, "milliseconds": times}, file, indent=2)
+    ratios.save(options.json, rows, changesPerSecond=rates[1], milliseconds=times)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,8 @@ of its process without the time that it needs to read the cluster. Needs ganeti-
 """
 import argparse, json, os, resource, subprocess, sys, tempfile
 
+import ratios
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 HAIL = "/usr/lib/ganeti/iallocators/hail"
 GROUP = "b2f6a5c2-0000-4000-8000-000000000001"
@@ -81,8 +83,11 @@ def main():
     print(f"room for one failure, 64 servers with 2,000 virtual machines: {figures['room_microseconds'] / 1000:.1f} ms (goal: 50 ms)")
     small, large = figures["write_microseconds_10_machines"], figures["write_microseconds_10000_machines"]
     print(f"a write with 10 virtual machines: {small:.2f} µs; with 10,000: {large:.2f} µs")
-    if arguments.json:
-        json.dump(figures, open(arguments.json, "w"), indent=1)
+    rows = [ratios.bounded("a write with 10,000 machines", "ms", large / 1000, "10 machines", small / 1000)]
+    if arguments.peers:
+        own = figures["place_microseconds"] / 1e6
+        rows.append(ratios.bounded("choice of a server", "s", own, "hail", figures["hail_processor_seconds"]))
+    ratios.save(arguments.json, rows, figures=figures)
 
 
 main()

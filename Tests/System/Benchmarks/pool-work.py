@@ -5,9 +5,14 @@ usage: unshare --net --mount pool-work.py OVM [--machines 300] [--no-incus] [--j
 
 Both systems get the same work over HTTPS on loopback, in turns: create machines, read one, list all, change one, and go on after
 SIGKILL of the leader. Incus creates empty containers, so neither system copies a disk. Incus 6.0 is Debian's package incus-base
-(Debian 13, or bookworm-backports). The last column is the wait of Incus divided by that of ovm.
+(Debian 13, or bookworm-backports). The last column is the wait of Incus divided by that of ovm. Its goal is 25.
 """
 import argparse, concurrent.futures, http.client, json, os, shutil, signal, ssl, statistics, subprocess, tempfile, threading, time
+
+import ratios
+
+# ovm should answer this many times as fast as Incus.
+GOAL = 25
 
 
 def until(is_so, seconds=90):
@@ -170,9 +175,10 @@ def main():
         for case, run in cases.items():
             figures[case] = {system.name: dict(zip(("waitMilliseconds", "processorMilliseconds"), run(system))) for system in systems}
             print(f"{case:<42}", row(figures[case]), flush=True)
-        if options.json:
-            with open(options.json, "w") as file:
-                json.dump(figures, file, indent=2)
+        waits = {case: [one["waitMilliseconds"] for one in found.values()] for case, found in figures.items()}
+        rows = [ratios.bounded(case, "ms", own, "Incus", other, most=1 / GOAL)
+                for case, (own, *others) in waits.items() for other in others]
+        ratios.save(options.json, rows, figures=figures)
     finally:
         for system in systems:
             system.stop()

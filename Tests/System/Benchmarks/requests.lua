@@ -2,7 +2,8 @@
 --
 -- KIND is `ovm` or `etcd`. OPERATION is `put` (a durable write), `get` (a linearizable read), `stale` (a read of the server's own state)
 -- or `change` (a new description for one of the machines m0, m1, ...; for etcd a put).
--- Variables in the environment: TOKEN of an ovm account, VALUE_BYTES (200), KEYS (1000), MACHINES (500).
+-- Variables in the environment: TOKENS of ovm accounts with blanks between them, VALUE_BYTES (200), KEYS (1000), MACHINES (500).
+-- After one request for each key, the next account has its turn.
 -- All requests are prepared before the first one is sent, so the client needs little time for each.
 local function base64(text)
   local digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
@@ -21,7 +22,7 @@ end
 
 local kinds = {
   ovm = {
-    headers = { ['Content-Type'] = 'application/json', ['Authorization'] = 'Bearer ' .. (os.getenv('TOKEN') or '') },
+    headers = function(token) return { ['Content-Type'] = 'application/json', ['Authorization'] = 'Bearer ' .. token } end,
     put = function(key, value) return 'PUT', '/v1/vms/bench/tags/' .. key, '"' .. value .. '"' end,
     change = function(_, value, number)
       return 'PATCH', '/v1/vms/m' .. number % tonumber(os.getenv('MACHINES') or 500), '{"description":"' .. value .. '"}'
@@ -30,7 +31,7 @@ local kinds = {
     stale = function(key) return 'GET', '/v1/vms/bench/tags/' .. key .. '?consistency=stale' end,
   },
   etcd = {
-    headers = { ["Content-Type"] = "application/json" },
+    headers = function() return { ['Content-Type'] = 'application/json' } end,
     put = function(key, value) return 'POST', '/v3/kv/put', '{"key":"' .. base64(key) .. '","value":"' .. base64(value) .. '"}' end,
     get = function(key) return 'POST', '/v3/kv/range', '{"key":"' .. base64(key) .. '"}' end,
     stale = function(key) return 'POST', '/v3/kv/range', '{"key":"' .. base64(key) .. '","serializable":true}' end,
@@ -38,22 +39,27 @@ local kinds = {
 }
 kinds.etcd.change = kinds.etcd.put
 
-local requests, position = {}, 0
+local requests, position, total = {}, 0, 0
 
 function init(arguments)
   local kind = kinds[arguments[1]]
   local bytes, keys = tonumber(os.getenv('VALUE_BYTES') or 200), tonumber(os.getenv('KEYS') or 1000)
+  local tokens = {}
+  for token in os.getenv('TOKENS'):gmatch('%S+') do tokens[#tokens + 1] = token end
+  total = #tokens * keys
   math.randomseed(1000)
   for number = 1, keys do
     local value = {}
     for i = 1, bytes do value[i] = string.char(math.random(97, 122)) end
     local method, path, body = kind[arguments[2]](string.format('bench/%05d', number), table.concat(value), number)
-    requests[number] = wrk.format(method, path, kind.headers, body)
+    for place, token in ipairs(tokens) do
+      requests[(place - 1) * keys + number] = wrk.format(method, path, kind.headers(token), body)
+    end
   end
 end
 
 function request()
-  position = position % #requests + 1
+  position = position % total + 1
   return requests[position]
 end
 

@@ -12,19 +12,22 @@ document allows, and names objects that do not exist. Each request is sent in fo
   pipelined   120 times on one connection, before the first answer is read
   stranger    1,000 times on one connection, without a credential, and no answer is read
 
-The limit on an account's requests is switched off, so the figures are those of the worst case. The agents measure each turn of their loop
+A pause after each route keeps the account below its limit on requests. The agents measure each turn of their loop
 (ovm_event_loop_turn_cpu_seconds). Prints each route with a turn of over 20 ms of processor time. The exit status is 1 after an election.
 VERBOSE=1 prints each measurement.
 """
-import argparse, collections, concurrent.futures, hashlib, http.client, itertools, json, os, re, shutil, socket, ssl, sys, tempfile, time, urllib.parse
+import argparse, collections, concurrent.futures, http.client, itertools, json, os, re, shutil, socket, ssl, sys, tempfile, time, urllib.parse
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "Chaos"))
-from bench import Client, Pool, fill
+import ratios
+from bench import Pool, fill, fill_others, send_all
 from servers import enter_namespaces, run
 
 GOAL_SECONDS, AT_ONCE, TAGS, OTHERS = 0.02, 120, 32_000, 900
 # The seconds that a client waits. One account computes on one thread, so 120 views of the past take minutes.
 PATIENCE = 5
+# A route gets up to 482 requests, and an account may send 1,000 in a second.
+ROUTE_SECONDS = 0.5
 # The objects that a path names, by the part before the parameter. All other parameters get the example of the document.
 LARGEST = {"vms": "largest", "accounts": "account1", "groups": "group1", "rules": "rule1"}
 # Answers that never end. Only their head is read.
@@ -195,21 +198,11 @@ class Loops:
 def fill_to_limits(pool, machines):
     """The pool keeps a little room, so that the routes that create something do their work."""
     fill(pool, machines - 20)
-    client = Client(pool)
-    client.send("POST", "/v1/vms", {"configuration": "name = 'largest'\nmemory = 64\n" + "#" * 65_000 + "\n"})
-    for number in range(OTHERS):
-        client.send("POST", "/v1/groups", {"name": f"group{number}"})
-        digest = hashlib.sha256(os.urandom(32)).hexdigest()
-        client.send("POST", "/v1/accounts", {"name": f"account{number}", "role": "user", "groups": [f"group{number}"], "tokenDigest": digest})
-        client.send("POST", "/v1/rules", {"name": f"rule{number}", "kind": "anti-affinity", "strength": "soft", "tags": [f"role=r{number}"]})
-
-    def tag(start):
-        client = Client(pool)
-        for number in range(start, TAGS * machines // 10_000, 16):
-            client.send("PUT", f"/v1/vms/largest/tags/{number:a>128}", "x")
-
-    with concurrent.futures.ThreadPoolExecutor(16) as threads:
-        list(threads.map(tag, range(16)))
+    pool.ask("POST", "/v1/vms", {"configuration": "name = 'largest'\nmemory = 64\n" + "#" * 65_000 + "\n"})
+    fill_others(pool, OTHERS)
+    send_all(pool, [("PUT", f"/v1/vms/largest/tags/{number:a>128}", "x") for number in range(TAGS * machines // 10_000)])
+    # The account gets its whole burst back.
+    time.sleep(2)
 
 
 def measure(pool, only):
@@ -231,6 +224,7 @@ def measure(pool, only):
             "longestAtMostSeconds": max(turns, default=0), "elections": elections,
         }
         rows.append(row)
+        time.sleep(max(0, began + ROUTE_SECONDS - time.monotonic()))
         if os.environ.get("VERBOSE"):
             print(json.dumps(row), file=sys.stderr, flush=True)
         if row["longTurns"] or elections:
@@ -261,8 +255,7 @@ def main():
     total = {key: sum(row[key] for row in rows) for key in ("turns", "longTurns", "elections")}
     print(f"{len(rows)} routes: {total['longTurns']} of {total['turns']:,} turns took over {GOAL_SECONDS * 1000:g} ms, "
           f"none over {max(row['longestAtMostSeconds'] for row in rows) * 1000:g} ms; {total['elections']} elections")
-    if options.json:
-        json.dump(rows, open(options.json, "w"), indent=2)
+    ratios.save(options.json, [], routes=rows)
     sys.exit(1 if total["elections"] else 0)
 
 

@@ -10,10 +10,11 @@ with the defaults. Needs root, and the packages of `Deploy/install-packages.sh b
 All programs take turns, and the storage has its default settings. The pool's results are on the disk when they count. Those of `cp` and
 `qemu-img convert` are only in memory, unless the table names `sync`. Prints a table, and writes it as JSON with --json.
 """
-import argparse, contextlib, http.client, json, mmap, os, random, shutil, signal, socket, statistics, subprocess, sys, tempfile, threading
+import argparse, contextlib, http.client, mmap, os, random, shutil, signal, socket, statistics, subprocess, sys, tempfile, threading
 import time, urllib.parse
 
-import bench
+import bench, ratios
+from ratios import bounded, row
 
 MEBIBYTE = 1 << 20
 # Name, format, options of qemu-img, whether the goal applies. The pool shares the blocks of the first two, and converts the others. The
@@ -285,8 +286,7 @@ class Copies:
     def row(self, what, own, rival, other, goal):
         """The pool has the last turn, so its last result can be checked."""
         found = compare(self.options.repeats, other=other, ovm=own)
-        ratio = found["ovm"] / found["other"]
-        return row(what, "s", found["ovm"], rival, found["other"], f"{ratio:.2f}, at most {goal}", ratio <= goal)
+        return bounded(what, "s", found["ovm"], rival, found["other"], most=goal)
 
     def tidy(self):
         """Frees the space of the rows so far."""
@@ -369,8 +369,8 @@ class Copies:
             run("losetup", "-d", device)
         self.ovm("vm", "stop", "writer", "--force")
         slow = {name: statistics.median(found) for name, found in waits.items()}
-        return [row(f"a guest's write beside {name}, p99", "ms", slow[name], "no copy", slow["nothing"],
-                    f"{slow[name] / slow['nothing']:.2f}, at most 2", slow[name] <= 2 * slow["nothing"]) for name in list(works)[1:]]
+        return [bounded(f"a guest's write beside {name}, p99", "ms", slow[name], "no copy", slow["nothing"], most=2)
+                for name in list(works)[1:]]
 
     def measure(self):
         rows = []
@@ -422,20 +422,6 @@ def measure(contest, options):
     return rows
 
 
-def row(what, unit, own, rival, other, goal, is_reached):
-    return {
-        "case": what, "unit": unit, "ovm": round(own, 3), "rival": rival, "other": round(other, 3), "goal": goal, "isReached": is_reached}
-
-
-def show(rows):
-    print(f"{'':<42} {'ovm':>9} {'other':>9}       {'the other one':<26} goal")
-    for line in rows:
-        reached = {True: "reached", False: "MISSED", None: ""}[line["isReached"]]
-        digits = 0 if line["unit"] == "MiB/s" else 2
-        print(f"{line['case']:<42} {line['ovm']:>9.{digits}f} {line['other']:>9.{digits}f} {line['unit']:<5} {line['rival']:<26} "
-              f"{line['goal']} {reached}".rstrip())
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program")
@@ -463,10 +449,8 @@ def main():
         started.append(pool)
         rows = [] if options.only_copies else measure(Contest(pool, started[1], started[2], options), options)
         rows += Copies(pool, plain, options).measure()
-        show(rows)
-        if options.json:
-            with open(options.json, "w") as file:
-                json.dump({"cases": rows}, file, indent=2)
+        ratios.show(rows)
+        ratios.save(options.json, rows)
     finally:
         for one in reversed(started):
             one.stop()

@@ -9,6 +9,7 @@
 #
 # Each tool has ROUNDS (5) turns. The agent is frozen during the turns of `xl`, and their loop devices get direct I/O. So neither side has
 # the cache of Domain-0. `ovm` has two turns in a round: one with a frozen agent, which shows the devices alone, and one as usual.
+# With JSON=/FILE, the script also writes the medians there.
 program=$(realpath "${1:?PROGRAM}")
 servers=1
 export MEMORY=${MEMORY:-1280} DOM0_MEMORY=${DOM0_MEMORY:-640}
@@ -66,14 +67,16 @@ for round in $(seq "${ROUNDS:-5}"); do
   needs "round $round: ovm" 'turn_of_ovm ovm'
 done
 
-python3 - "$work/times" "$mebibytes" <<'PYTHON'
-import statistics, sys
-rows, size = [line.split() for line in open(sys.argv[1])], int(sys.argv[2])
-def medians(column): return (statistics.median(float(row[column]) for row in rows if row[0] == tool) for tool in ("xl", "ovm", "frozen"))
+PYTHONPATH=../Benchmarks python3 - "$work/times" "$mebibytes" "${JSON:-}" <<'PYTHON'
+import ratios, statistics, sys
+times, size = [line.split() for line in open(sys.argv[1])], int(sys.argv[2])
+def medians(column): return (statistics.median(float(row[column]) for row in times if row[0] == tool) for tool in ("xl", "ovm", "frozen"))
 xl, ovm, _ = medians(1)
-print(f"\n{'median':8}{'xl':>14}{'ovm':>14}{'ratio':>8}")
-print(f"{'start':8}{xl:12.2f} s{ovm:12.2f} s{ovm / xl:8.2f}   goal: at most 0.7")
-for column, what in ((2, "write"), (3, "read")):
+rows = [ratios.bounded("start beside other disks", "s", ovm, "xl", xl, most=0.7)]
+for column, what in ((2, "a guest's writes"), (3, "a guest's reads")):
     xl, ovm, frozen = (size / seconds for seconds in medians(column))
-    print(f"{what:8}{xl:8.1f} MiB/s{ovm:8.1f} MiB/s{ovm / xl:8.2f}   goal: at least 0.95; with a frozen agent: {frozen / xl:.2f}")
+    rows.append(ratios.bounded(what, "MiB/s", ovm, "Xen's script", xl, least=0.95))
+    rows.append(ratios.bounded(f"{what}, frozen agent", "MiB/s", frozen, "Xen's script", xl))
+ratios.show(rows)
+ratios.save(sys.argv[3], rows)
 PYTHON

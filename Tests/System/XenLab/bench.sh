@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures what ovm adds to Xen's own time: `make bench-xen`. `xl` and `ovm` take turns on the same two emulated servers, with the same PVH
-# guest. The script prints each time, and then the medians with their ratio.
+# guest. The script prints each time, and then the medians with their ratio. With JSON=/FILE, it also writes them there.
 #
 #   bench.sh PROGRAM     exit status 0: measured; 1: a step failed; 77: this machine cannot run it, and the output says why
 #
@@ -141,13 +141,16 @@ needs "idle with the lease holder" './run-binary.sh --background 1 "$program" le
 
 echo
 cat "$work/costs"
-python3 - "$work/times" <<'PYTHON'
-import statistics, sys
-rows = [line.split() for line in open(sys.argv[1])]
-print(f"\n{'median':12}{'xl':>10}{'ovm':>10}{'ratio':>8}   goal: at most 1.1")
-for what in ("start", "stop", "migrate", "ten"):
-    xl, ovm = ([int(time) / 1000 for kind, by, time in rows if (kind, by) == (what, tool)] for tool in ("xl", "ovm"))
+PYTHONPATH=../Benchmarks python3 - "$work/times" "$work/costs" "${JSON:-}" <<'PYTHON'
+import ratios, re, statistics, sys
+times, rows = [line.split() for line in open(sys.argv[1])], []
+for kind, what, goal in (("start", "start", 1), ("stop", "stop", 1.1), ("migrate", "migration", 1.1), ("ten", "ten starts at once", 1)):
+    xl, ovm = ([int(time) / 1000 for *case, time in times if case == [kind, tool]] for tool in ("xl", "ovm"))
     if xl and ovm:
-        xl, ovm = statistics.median(xl), statistics.median(ovm)
-        print(f"{'ten at once' if what == 'ten' else what:12}{xl:8.2f} s{ovm:8.2f} s{ovm / xl:8.2f}")
+        rows.append(ratios.bounded(what, "s", statistics.median(ovm), "xl", statistics.median(xl), most=goal))
+idle = {what: float(share) for what, share in re.findall(r"(?m)^idle, (.*): ([\d.]+) %", open(sys.argv[2]).read())}
+own = idle["agent and holder"]
+rows.append(ratios.row("CPU of an idle Domain-0", "%", own, "without ovm", idle["without ovm"], "at most 2 %", own <= 2))
+ratios.show(rows)
+ratios.save(sys.argv[3], rows)
 PYTHON

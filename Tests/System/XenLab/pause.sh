@@ -5,6 +5,7 @@
 #   pause.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run it, and the output says why
 #
 # The pause is the longest time without an answer to pings from Domain-0 of server 1. The guest rewrites REWRITTEN (48) MiB.
+# MEASURE=1 leaves out the checks. With JSON=/FILE, the script also writes the pauses there.
 program=$(realpath "${1:?PROGRAM}")
 servers="1 2"
 # With one CPU, a slowed guest would also make Domain-0 faster.
@@ -73,15 +74,21 @@ needs "xl migrates" 'agents STOP; in_dom0 -1 "xl create -q /disk/own.cfg"; pause
   in_dom0 -2 "xl destroy own"; thaw; tail -1 "$work/pauses"'
 needs "the machine starts" 'pool vm start guest; pool vm set guest --preferred xen1,xen2; runs_on 1'
 
-step "a limit makes the migration give up" 'refuses "the limit is 100 ms" vm migrate guest --to xen2 --bandwidth 2 --max-pause 100ms
-  runs_on 1'
-step "a slowed migration is cancelled" 'slowed; pool task cancel "$(of guest task)"; runs_on 1'
-step "its agent is killed" 'slowed; kill_agent 1; start_agent 1; runs_on 1'
+if [ -z "${MEASURE:-}" ]; then
+  step "a limit makes the migration give up" 'refuses "the limit is 100 ms" vm migrate guest --to xen2 --bandwidth 2 --max-pause 100ms
+    runs_on 1'
+  step "a slowed migration is cancelled" 'slowed; pool task cancel "$(of guest task)"; runs_on 1'
+  step "its agent is killed" 'slowed; kill_agent 1; start_agent 1; runs_on 1'
+fi
 needs "ovm migrates" 'paused ovm "pool vm migrate guest --to xen2"; runs_on 2; of guest cause | tee "$work/cause"'
 
 cat "$work/cause"
-awk '{ pause[$1] = $2 }
-  END { printf "pause: xl %.2f s, ovm %.2f s, ratio %.2f   goal: at most 0.5\n", pause["xl"], pause["ovm"], pause["ovm"] / pause["xl"] }' \
-  "$work/pauses"
+PYTHONPATH=../Benchmarks python3 - "$work/pauses" "${JSON:-}" <<'PYTHON'
+import ratios, sys
+pauses = dict(line.split() for line in open(sys.argv[1]))
+rows = [ratios.bounded("pause of a busy guest", "s", float(pauses["ovm"]), "xl migrate", float(pauses["xl"]), most=0.5)]
+ratios.show(rows)
+ratios.save(sys.argv[2], rows)
+PYTHON
 echo "$failures failures, $SECONDS s"
 [ $failures = 0 ]
