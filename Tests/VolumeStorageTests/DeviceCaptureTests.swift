@@ -11,6 +11,14 @@ private func install(_ script: String, at path: String) {
     chmod(path, 0o700)
 }
 
+/// Writes each call into the log of the stand-in for `dmsetup`.
+private struct LoggedHolds: DiskHoldPort {
+    let log: String
+
+    func beginHold(of domain: UInt32) { write((read(log) ?? "") + "lift \(domain)\n", to: log) }
+    func endHold(of domain: UInt32) { write((read(log) ?? "") + "limit \(domain)\n", to: log) }
+}
+
 /// These tests have stand-ins for the programs. `make test-all SUITES=backup-xen` has the real device mapper.
 @Suite("Captures with the device mapper")
 struct DeviceCaptureTests {
@@ -104,12 +112,36 @@ struct DeviceCaptureTests {
         write("ovm.capture.7.768.ab\n", to: here + "/block/dm-1/dm/name")
         install(#"if [ $1 = table ]; then echo 0 99 snapshot-origin 7:0; else echo "$*" >> "$here/log"; fi"#, at: here + "/dmsetup")
 
-        GuestDevices(dmsetup: here + "/dmsetup", system: here).tend()
+        GuestDevices(dmsetup: here + "/dmsetup", system: here, holds: LoggedHolds(log: here + "/log")).tend()
 
         #expect(
             read(here + "/log")?.replacing(" --noudevsync", with: "").split(separator: "\n") == [
-                "resume ovm.disk.7.768", "reload ovm.disk.7.768 --table 0 99 linear 7:0 0", "resume --nolockfs ovm.disk.7.768",
-                "remove --deferred ovm.capture.7.768.ab",
+                "resume ovm.disk.7.768", "reload ovm.disk.7.768 --table 0 99 linear 7:0 0", "lift 7",
+                "resume --nolockfs ovm.disk.7.768", "limit 7", "remove --deferred ovm.capture.7.768.ab",
             ])
+    }
+
+    @Test("a guest has no disk limit while it freezes, and while its device is suspended, also if that fails", arguments: [0, 1])
+    func liftsLimit(status: Int) throws {
+        let folder = try TemporaryFolder()
+        let here = folder.path
+        for path in ["block/dm-0/dm", "block/dm-0/slaves/loop0/loop", "bus/xen-backend/devices/vbd-7-768"] {
+            try FileManager.default.createDirectory(atPath: "\(here)/\(path)", withIntermediateDirectories: true)
+        }
+        write("", to: here + "/disk")
+        write("ovm.disk.7.768\n", to: here + "/block/dm-0/dm/name")
+        write(here + "/disk\n", to: here + "/block/dm-0/slaves/loop0/loop/backing_file")
+        install(#"echo $1 >> "$here/log"; exit \#(status)"#, at: here + "/dmsetup")
+        var settings = VolumeStorageSettings()
+        settings.guestAgents = here
+        let guests = GuestDevices(dmsetup: here + "/dmsetup", system: here, holds: LoggedHolds(log: here + "/log"))
+        var isTaken = true
+
+        do throws(StorageStop) {
+            _ = try Moments(settings, guests: guests).take([], freezing: Scene.identity, StopSign(), holding: [here + "/disk"])
+        } catch { isTaken = false }
+
+        #expect(isTaken == (status == 0))
+        #expect(read(here + "/log") == "lift 7\nlift 7\nsuspend\nlimit 7\nresume\nlimit 7\n")
     }
 }

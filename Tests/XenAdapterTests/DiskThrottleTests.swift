@@ -109,6 +109,25 @@ struct DiskThrottleTests {
         #expect(try files.lines("\(files.group)/io.max") == [Self.rule, Self.free, Self.rule].map { "7:0 \($0)" })
     }
 
+    @Test("a hold lifts the limit at once, and the limit comes back only after the last hold")
+    func sparesHeldGuest() throws {
+        let files: Files = try Files()
+        var throttle: DiskThrottle = DiskThrottle(root: files.root)
+        let holds: DiskHolds = DiskHolds(root: files.root)
+        var rules: [String?] = []
+        _ = throttle.keep(try limit())
+
+        for _ in 0..<2 { holds.beginHold(of: 5) }
+        rules.append(try files.lines("\(files.group)/io.max").last)
+        for _ in 0..<2 {
+            holds.endHold(of: 5)
+            _ = throttle.keep(try limit(), sparing: holds.domains)
+            rules.append(try files.lines("\(files.group)/io.max").last)
+        }
+
+        #expect(rules == [Self.free, Self.free, Self.rule].map { "7:0 \($0)" })
+    }
+
     @Test("each disk that the limit does not reach is named, and a device of another script gets none")
     func namesFaults() throws {
         let files: Files = try Files()

@@ -64,7 +64,7 @@ package final class VolumeStorage: VolumePort {
         self.images = images
         self.settings = settings
         copies = CopyControl(settings)
-        guests = settings.dmsetup.map { GuestDevices(dmsetup: $0, system: settings.system) }
+        guests = settings.dmsetup.map { GuestDevices(dmsetup: $0, system: settings.system, holds: settings.diskHolds) }
         moments = Moments(settings, guests: guests)
         let san = SANDriver(pool: pool, settings: settings, locks: locks)
         let ceph = CephDriver(pool: pool, settings: settings)

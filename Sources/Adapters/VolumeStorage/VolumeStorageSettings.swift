@@ -1,3 +1,4 @@
+package import AgentPorts
 import CLinuxFiles
 import Glibc
 package import PoolModel
@@ -45,6 +46,8 @@ package struct VolumeStorageSettings: Sendable {
     var thinMapper: any ThinMapper = KernelThinMapper()
     /// Nil if the hypervisor is simulated. Its guests have no devices.
     package var dmsetup: String?
+    /// Nil if the hypervisor is simulated.
+    package var diskHolds: (any DiskHoldPort)?
     /// The folder with `rbd`, `rados` and `ceph`.
     package var cephPrograms = "/usr/bin"
     /// Whether FUSE stands in for the kernel's RBD devices.

@@ -14,6 +14,16 @@ package protocol LimitPort: Sendable {
     func limitDisks(_ wanted: [DiskLimit]) async -> [UInt32: [Message]]
 }
 
+/// Frees the disks of a guest from their limit, while the agent waits for the requests that the guest has begun.
+///
+/// The calls block only for some writes to sysfs. Holds can overlap.
+package protocol DiskHoldPort: Sendable {
+    func beginHold(of domain: UInt32)
+
+    /// After the last hold, the next call of `LimitPort.limitDisks` limits the domain again.
+    func endHold(of domain: UInt32)
+}
+
 /// The limit of each disk of one domain. Reads and writes count separately.
 package struct DiskLimit: Hashable, Sendable {
     package let domain: UInt32

@@ -53,9 +53,23 @@ final class Moments: Sendable {
             if let guests { try guests.holding(paths, stop, takeAll) } else { try takeAll() }
         }
         var isFrozen = false
-        if let machine, let agents, !paths.isEmpty { isFrozen = try agents.freezing(machine, stop, hold) } else { try hold() }
+        if let machine, !paths.isEmpty { isFrozen = try freezing(machine, with: paths, stop, hold) } else { try hold() }
         for image in images { try image.still().finish() }
         return (images, isFrozen)
+    }
+
+    /// A guest writes its cache before it freezes. Under a disk limit, it would not answer in time.
+    private func freezing(
+        _ machine: UniqueIdentifier, with paths: [String], _ stop: StopSign, _ work: () throws(StorageStop) -> Void
+    ) throws(StorageStop) -> Bool {
+        guard let agents else {
+            try work()
+            return false
+        }
+        guard let guests else { return try agents.freezing(machine, stop, work) }
+        return try guests.unlimited(paths.compactMap { guests.writer(of: $0) }) { () throws(StorageStop) -> Bool in
+            try agents.freezing(machine, stop, work)
+        }
     }
 
     private func prepare(_ source: Source) throws(StorageStop) -> StillImage {

@@ -64,8 +64,7 @@ final class DeviceSnapshots: Sendable {
                 try guests.reserving([snapshot.domain], StopSign()) { () throws(StorageStop) in
                     let origin = guests.devices().first { snapshot.name.hasPrefix(Self.name(of: $0, token: "")) }
                     if let origin, !areInUse(of: origin), let table = try Table(of: origin, guests), table.isOrigin {
-                        try guests.run(["reload", origin.name, "--table", "0 \(table.sectors) linear \(table.below) 0"])
-                        try guests.run(["resume", "--nolockfs", origin.name])
+                        try guests.change(origin, to: "0 \(table.sectors) linear \(table.below) 0")
                     }
                     try guests.run(["remove", "--deferred", snapshot.name])
                 }

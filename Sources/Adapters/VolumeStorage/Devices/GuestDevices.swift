@@ -1,3 +1,4 @@
+import AgentPorts
 import SystemBasics
 import DiskImages
 import Glibc
@@ -22,13 +23,15 @@ final class GuestDevices: Sendable {
 
     private let dmsetup: String
     private let system: String
+    private let holds: (any DiskHoldPort)?
     /// The domains whose devices a thread changes now.
     private let busy = Mutex<Set<Substring>>([])
     let snapshots = DeviceSnapshots()
 
     /// - Parameter system: the folder of sysfs(5).
-    init(dmsetup: String, system: String) {
+    init(dmsetup: String, system: String, holds: (any DiskHoldPort)?) {
         self.dmsetup = dmsetup
+        self.holds = holds
         self.system = system
     }
 
@@ -52,12 +55,39 @@ final class GuestDevices: Sendable {
         }
         guard !domains.isEmpty else { return try work() }
         try reserving(domains, stop) { () throws(StorageStop) in
-            let names = all.filter { domains.contains($0.domain) }.map(\.name)
+            let held: [Device] = all.filter { domains.contains($0.domain) }
             // If this fails, `tend` resumes them.
-            defer { attempt(["resume"] + names) }
-            // A flush would fail the writes that a mirror holds back.
-            try run(["suspend", "--nolockfs", "--noflush"] + names)
+            defer { attempt(["resume"] + held.map(\.name)) }
+            try suspend(held)
             try work()
+        }
+    }
+
+    /// Runs `work` while the guests of these devices have no disk limit. It is for work that waits for their requests.
+    ///
+    /// A guest can have 16 MiB on its way to each disk. Under a low limit, that would stop it for a minute, and fail a backup.
+    func unlimited<Value>(_ devices: [Device], _ work: () throws(StorageStop) -> Value) throws(StorageStop) -> Value {
+        let domains: Set<UInt32> = Set(devices.compactMap { UInt32($0.domain) })
+        for domain in domains { holds?.beginHold(of: domain) }
+        defer { for domain in domains { holds?.endHold(of: domain) } }
+        return try work()
+    }
+
+    /// Waits for the requests that have begun, and holds all later ones.
+    func suspend(_ devices: [Device]) throws(StorageStop) {
+        try unlimited(devices) { () throws(StorageStop) -> Void in
+            // A flush would fail the writes that a mirror holds back.
+            try run(["suspend", "--nolockfs", "--noflush"] + devices.map(\.name))
+        }
+    }
+
+    /// Gives a running device another table. The kernel suspends it for that.
+    ///
+    /// - Parameter flushes: false for a mirror that may hold writes back.
+    func change(_ device: Device, to table: String, isReadOnly: Bool = false, flushes: Bool = true) throws(StorageStop) {
+        try run(["reload", device.name, "--table", table] + (isReadOnly ? ["--readonly"] : []))
+        try unlimited([device]) { () throws(StorageStop) -> Void in
+            try run(["resume", "--nolockfs"] + (flushes ? [] : ["--noflush"]) + [device.name])
         }
     }
 
@@ -100,10 +130,9 @@ final class GuestDevices: Sendable {
                 let number = value("\(disk)/dev"), disk == device.below || !snapshots.areInUse(of: device)
             {
                 // A recorder cannot grow, so it leaves the table. A snapshot of the recorder would then miss the guest's writes.
-                let access = value("\(device.folder)/ro") == "1" ? ["--readonly"] : []
+                let isReadOnly: Bool = value("\(device.folder)/ro") == "1"
                 let target = snapshots.areInUse(of: device) ? "snapshot-origin \(number)" : "linear \(number) 0"
-                attempt(["reload", device.name, "--table", "0 \(size) \(target)"] + access)
-                attempt(["resume", "--nolockfs", device.name])
+                do throws(StorageStop) { try change(device, to: "0 \(size) \(target)", isReadOnly: isReadOnly) } catch { continue }
             }
         }
         snapshots.removeUnused(among: self)

@@ -5,7 +5,6 @@ import ServerEnvironment
 struct GuestMirror: Sendable {
     /// The guest's writes wait for so long at most after a disk has failed, until the agent ends the mirror.
     static let pause = Duration.milliseconds(250)
-    private static let holding = ["suspend", "--nolockfs", "--noflush"]
 
     let guests: GuestDevices
     let device: GuestDevices.Device
@@ -102,7 +101,7 @@ struct GuestMirror: Sendable {
             }
             try stop.check()
             defer { guests.attempt(["resume", device.name]) }
-            try guests.run(Self.holding + [device.name])
+            try guests.suspend([device])
             // The guest may have written into a hole since. The mirror would lose these blocks, and would not notice that.
             let table = MirrorTable.text(sectors: sectors, old: old, new: new, holes: holes(of: original, within: known))
             try guests.run(["reload", device.name], input: table)
@@ -160,7 +159,7 @@ struct GuestMirror: Sendable {
             }
             try guests.run(["reload", device.name, "--table", linear(on: disk)])
             do throws(StorageStop) {
-                try guests.run(Self.holding + [device.name])
+                try guests.suspend([device])
                 if isChecked { try requireCopy() }
             } catch {
                 guests.attempt(["resume", "--nolockfs", "--noflush", device.name])
@@ -177,8 +176,7 @@ struct GuestMirror: Sendable {
         guard remote.count == 1, numbers.count == 2, let sectors = SystemFile.line("\(device.folder)/size"),
             MirrorTable.Status(try guests.run(["status", device.name]), old: numbers[0], new: numbers[1])?.hasNewFailed == true
         else { return }
-        try guests.run(["reload", device.name, "--table", "0 \(sectors) linear \(numbers[0]) 0"])
-        try guests.run(["resume", "--nolockfs", "--noflush", device.name])
+        try guests.change(device, to: "0 \(sectors) linear \(numbers[0]) 0", flushes: false)
     }
 
     func requireCopy() throws(StorageStop) {

@@ -66,7 +66,7 @@ struct EraRecorders: WriteRecorders {
             try OpenFolder.open("\(made.folder)/queue")?.open("discard_max_bytes", O_WRONLY)?.write(Array("\(Self.blockBytes)".utf8))
         }
         guard Self.hasShortDiscards(made) else { throw .other("The storage discards only units of more than 2 MiB.") }
-        try Self.activate(device.name, sectors, "linear", "\(number) 0")
+        try guests.unlimited([device]) { () throws(StorageStop) in try Self.activate(device.name, sectors, "linear", "\(number) 0") }
     }
 
     private static func activate(_ name: String, _ sectors: Int64, _ target: String, _ arguments: String) throws(StorageStop) {

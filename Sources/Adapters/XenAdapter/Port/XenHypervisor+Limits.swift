@@ -4,7 +4,7 @@ package import PoolModel
 import ServerEnvironment
 import Synchronization
 
-extension XenHypervisor: LimitPort {
+extension XenHypervisor: LimitPort, DiskHoldPort {
     private static let limitTimeout: Duration = .seconds(5)
 
     package func limitProcessors(of domain: UInt32, to limits: MachineLimits) async -> Message? {
@@ -34,20 +34,27 @@ extension XenHypervisor: LimitPort {
         return nil
     }
 
+    package func beginHold(of domain: UInt32) { diskHolds.beginHold(of: domain) }
+
+    package func endHold(of domain: UInt32) { diskHolds.endHold(of: domain) }
+
     /// Frees the disks of a guest that must suspend itself. Linux first freezes its processes, and gives up if one of them waits 20 s for
-    /// a disk. A call of `limitDisks` that has already begun can bring the limit back, but only until the next call.
+    /// a disk. The call can be repeated.
     func liftDiskLimit(of domain: UInt32) {
         let isNew: Bool = memory.withLock { $0.suspending.insert(domain).inserted }
-        if isNew { DiskGroup(of: domain).lift() }
+        if isNew { beginHold(of: domain) }
     }
 
     /// Lets the next call of `limitDisks` limit the domain again.
-    func allowDiskLimit(of domain: UInt32) { memory.withLock { _ = $0.suspending.remove(domain) } }
+    func allowDiskLimit(of domain: UInt32) {
+        let wasLifted: Bool = memory.withLock { $0.suspending.remove(domain) != nil }
+        if wasLifted { endHold(of: domain) }
+    }
 
     package func limitDisks(_ wanted: [DiskLimit]) async -> [UInt32: [Message]] {
         do throws(CallEnd) {
             return try await diskLimiters.run(timeout: Self.limitTimeout, slowness: Self.slowness, onSlow: { _ in }) {
-                let spared: Set<UInt32> = self.memory.withLock { $0.suspending }
+                let spared: Set<UInt32> = self.diskHolds.domains
                 return self.diskThrottle.withLock { $0.keep(wanted, sparing: spared) }
             }
         } catch {

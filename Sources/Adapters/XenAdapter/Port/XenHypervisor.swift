@@ -30,6 +30,7 @@ package final class XenHypervisor: HypervisorPort {
     let processorLimiters = CallThreads(most: 1, mostWaiting: 1)
     let diskLimiters = CallThreads(most: 1, mostWaiting: 0)
     let diskThrottle: Mutex<DiskThrottle> = Mutex(DiskThrottle())
+    let diskHolds: DiskHolds = DiskHolds()
     /// The threads for changes.
     private let performers = CallThreads(most: 16, mostWaiting: 1_024)
     /// The threads that build domains. They open disks on storage that may hang, so no stop or pause waits for them.

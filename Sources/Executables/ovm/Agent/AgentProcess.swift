@@ -145,6 +145,7 @@ struct AgentProcess {
         if configuration.hypervisor == .xen { storageSettings.dmsetup = "/sbin/dmsetup" }
         if configuration.hypervisor == .xen { storageSettings.guestAgents = GuestAgentSockets.folder }
         if configuration.hypervisor != .xen { storageSettings.runFolder = "\(directory.path)/run" }
+        storageSettings.diskHolds = machines as? any DiskHoldPort
         storageSettings.server = ServerID(configuration.server)
         storageSettings.dataFolder = directory.path
         storageSettings.captureFolder = "\(directory.path)/captures"
