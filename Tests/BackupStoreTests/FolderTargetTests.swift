@@ -143,7 +143,9 @@ struct FolderTargetTests {
         try scene.write([1])
         let small = try await scene.backUp(scene.content(pieces: 3, stamps: [1: 9])).backup
         let (bytes, old) = (small.disks[0].bytes, "\(scene.folder)/old")
-        try await scene.store.restore(disk: "xvda", bytes: bytes, of: small.id, in: scene.target, into: old, isZeroed: false) { _ in }
+        try await scene.store.restore(
+            disk: "xvda", bytes: bytes, of: small.id, in: scene.target, into: old, isZeroed: false, pace: CountingPace()
+        ) { _ in }
         try scene.shell("cmp -n \(bytes) old image && tail -c 2 old | grep -q y")
     }
 
@@ -177,6 +179,32 @@ struct FolderTargetTests {
         let backup = try await scene.backUp(scene.content(pieces: 258, less: 512, stamps: [0: 5, 255: 6, 256: 6, 257: 7])).backup
 
         try await scene.expectRestore(backup)
+    }
+
+    @Test("a restore reports its writes to its pace, fails with it, and can be cancelled in a pause")
+    func keepsPace() async throws {
+        let scene = try Scene()
+        let backup = try await scene.backUpOnePiece(bytes: 1 << 20)
+        let (pauses, pausing) = AsyncStream.makeStream(of: Bool.self)
+        let free = CountingPace()
+        let full = CountingPace { .failure(VolumeError(.full, "There is no space left.")) }
+        let slow = CountingPace {
+            pausing.yield(true)
+            return .success(.seconds(3_600))
+        }
+
+        try await scene.expectRestore(backup, pace: free)
+        let ofFull = await fault { try await scene.expectRestore(backup, pace: full) }
+        let paused = Task {
+            defer { pausing.finish() }
+            return await fault { try await scene.expectRestore(backup, pace: slow) }
+        }
+        for await _ in pauses { paused.cancel() }
+
+        let written = free.written.load(ordering: .relaxed)
+        #expect(written > (2 << 20) - (64 << 10) && written <= 2 << 20)
+        #expect(ofFull == .destinationFull)
+        #expect(await paused.value == .cancelled)
     }
 
     @Test("without the right to mount, a small backup is made from a copy")
@@ -235,7 +263,7 @@ struct FolderTargetTests {
         #expect(try await scene.store.check(target, part: (1, 1))?.isRestSound == true)
         #expect(try await scene.store.incompleteBackups(in: target) == [backup.id])
         let source = BackupSource(target: try #require(BackupName("nas")), backup: backup.id, disk: "xvda", bytes: 4_100 << 10)
-        let holes = try await scene.store.salvage(source, in: target, into: "\(scene.folder)/rest") { _ in }
+        let holes = try await scene.store.salvage(source, in: target, into: "\(scene.folder)/rest", pace: CountingPace()) { _ in }
         #expect(lost.contains(holes.count))
         for piece in [0, 1] where !holes.contains(piece) { try scene.shell("cmp -i \(piece * Scene.piece) -n \(Scene.piece) rest image") }
         content.readsAll = true
@@ -346,7 +374,8 @@ struct ViewTests {
             let bytes = backup.disks[0].bytes
             try scene.shell("rm -f restored; truncate -s \(bytes) restored")
             let size = try await scene.store.restore(
-                disk: "xvda", bytes: bytes, of: backup.id, in: scene.target, into: "\(scene.folder)/restored", isZeroed: true
+                disk: "xvda", bytes: bytes, of: backup.id, in: scene.target, into: "\(scene.folder)/restored", isZeroed: true,
+                pace: CountingPace()
             ) { _ in }
             sizes.append(size)
         }
@@ -409,8 +438,9 @@ struct ViewTests {
         try await scene.expectRestore(backup, equals: "first")
         let path = "\(scene.repository)/disk"
         let kind = await fault {
-            try await scene.store.restore(disk: "xvda", bytes: 4 << 20, of: backup.id, in: scene.target, into: path, isZeroed: true) { _ in
-            }
+            try await scene.store.restore(
+                disk: "xvda", bytes: 4 << 20, of: backup.id, in: scene.target, into: path, isZeroed: true, pace: CountingPace()
+            ) { _ in }
         }
         #expect(kind == .destinationFull)
     }

@@ -43,7 +43,7 @@ extension Scene {
         #expect(try await store.check(target, part: (1, 1))?.isRestSound == true)
         try shell("truncate -s 12M rest")
         let source = BackupSource(target: try #require(BackupName("nas")), backup: backup.id, disk: "xvda", bytes: 12 << 20)
-        #expect(try await store.salvage(source, in: target, into: "\(folder)/rest") { _ in }.count == 1)
+        #expect(try await store.salvage(source, in: target, into: "\(folder)/rest", pace: CountingPace()) { _ in }.count == 1)
         content.readsAll = true
         try await expectRestore(try await backUp(content, to: target).backup, from: target)
         try await expectRestore(backup, from: target)

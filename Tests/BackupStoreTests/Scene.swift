@@ -7,6 +7,19 @@ import Testing
 
 @testable import BackupStore
 
+/// Counts the written bytes, and gives the same answer to each call.
+final class CountingPace: WritePace {
+    let written = Atomic(0)
+    private let answer: @Sendable () -> Result<Duration, VolumeError>
+
+    init(_ answer: @escaping @Sendable () -> Result<Duration, VolumeError> = { .success(.zero) }) { self.answer = answer }
+
+    func pause(afterReading read: Int, writing count: Int, to file: WrittenFile, hold: () -> Void) throws(VolumeError) -> Duration {
+        written.add(count, ordering: .relaxed)
+        return try answer().get()
+    }
+}
+
 /// A store, a target and one disk in a temporary folder.
 final class Scene: Sendable {
     static let piece = Int(BackupImage.pieceBytes)
@@ -116,11 +129,15 @@ final class Scene: Sendable {
     }
 
     /// Restores the disk, and compares each byte with a file.
-    func expectRestore(_ backup: StoredBackup, from other: BackupAccess? = nil, equals file: String = "image") async throws {
+    func expectRestore(
+        _ backup: StoredBackup, from other: BackupAccess? = nil, equals file: String = "image", pace: CountingPace = CountingPace()
+    ) async throws {
         let bytes = backup.disks[0].bytes
         try shell("rm -f restored; truncate -s \(bytes) restored")
         let path = "\(folder)/restored"
-        try await store.restore(disk: "xvda", bytes: bytes, of: backup.id, in: other ?? target, into: path, isZeroed: true) { _ in }
+        try await store.restore(disk: "xvda", bytes: bytes, of: backup.id, in: other ?? target, into: path, isZeroed: true, pace: pace) {
+            _ in
+        }
         try shell("cmp restored \(file) >&2")
     }
 

@@ -146,6 +146,22 @@ struct CopyGovernorTests {
         #expect(ends == [400])
     }
 
+    @Test("a copy that no guest feels seldom rests, and rests soon after a guest has felt it")
+    func restsRarely() {
+        var model = StorageModel(usual: 0, mebibytesPerSecond: 1, seed: 1)
+        func rests(within seconds: Int, latency: Duration) -> Int {
+            (0..<seconds * 40).count { _ in
+                model.note([CopyGovernor.Reading(gauge: "guest", operations: 1, time: latency)])
+                return model.governor.restLeft(at: model.now) == CopyGovernor.restTime
+            }
+        }
+
+        _ = rests(within: 21, latency: .milliseconds(1))
+
+        #expect(rests(within: 60, latency: .milliseconds(1)) == 3)
+        #expect(rests(within: 7, latency: .milliseconds(50)) == 1)
+    }
+
     @Test("a piece grows while the storage is quick, and shrinks when it takes long")
     func boundsQueue() {
         var bound = QueueBound()

@@ -54,6 +54,40 @@ struct CopyLaneTests {
         #expect(piece == 1 << 20 && fresh.copyTraffic().isEmpty)
     }
 
+    @Test("the reads of a backup count for its job and against the repository's limit, until its capture ends")
+    func pacesCaptures() async throws {
+        let disk = scene.volume("disks/web.img")
+        await scene.perform(.create(disk, size: Mebibytes(4)), attempt(2))
+        let fresh = Scene.storage()
+        fresh.paceCopies { [place = scene.place] in [CopyRule(repository: place, limit: 1)] }
+        let limit = { fresh.copies.station(of: scene.place).advice(at: .zero, probing: fresh.engine(for: scene.place)).limit }
+        var request = CaptureRequest(disks: [.volume(disk)], isRunning: false)
+        request.job = TaskID(7)
+        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 128 << 10, alignment: 1)
+        defer { buffer.deallocate() }
+
+        let capture = try await fresh.capture(request)
+        let before = WorkWatch.now()
+        let count = try capture.images[0].read(into: buffer, at: 0)
+        let traffic = fresh.copyTraffic()
+        await capture.end(.release)
+
+        #expect(count == 128 << 10 && traffic == [CopyTraffic(job: TaskID(7), repository: Scene.identity, readBytes: 128 << 10)])
+        #expect(try #require(limit()).pause(before: 0, at: before) >= .milliseconds(125))
+        #expect(fresh.copyTraffic().isEmpty)
+    }
+
+    @Test("a mirror that overshoots a limit holds the other copies up for some seconds only")
+    func forgivesMirror() throws {
+        scene.storage.copies.follow([CopyRule(repository: scene.place, limit: 1)])
+        let lanes = [1, 2].map { scene.storage.lane(of: TaskID($0), from: scene.place, to: nil) }
+
+        let terms = lanes[0].terms(afterCopying: 1 << 30)
+
+        #expect(terms.limit == 1 << 20)
+        #expect(try pause(of: lanes[1], after: 1) <= .seconds(5))
+    }
+
     @Test("a copy begins carefully beside the guests of another server")
     func beginsCarefully() {
         var rule = CopyRule(repository: scene.place)

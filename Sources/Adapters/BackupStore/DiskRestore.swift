@@ -1,5 +1,4 @@
 import AgentPorts
-import CLinuxFiles
 import Glibc
 
 /// Reads the tar stream of `restic dump`. It accepts exactly the pieces of the manifest, in their order and with their sizes.
@@ -143,26 +142,26 @@ struct DiskRestore {
 
 /// The file or device that a restore fills, from its beginning to its end.
 final class RestoreDestination {
-    /// The bytes after which the destination is synced. A large backlog would delay the writes of guests.
-    private static let syncBytes = 8 << 20
+    /// The pace learns of so many bytes at once, because zeros can split the writes into single pages.
+    private static let countedBytes: Int = 64 << 10
     private static let page = 4_096
 
     let bytes: Int64
     private let descriptor: Int32
+    private let path: String
     private let isZeroed: Bool
+    private let pace: any WritePace
     private let stop: CallStop
     private let zeros = [UInt8](repeating: 0, count: 1 << 20)
     /// The end of the last write.
     private var position: Int64 = 0
-    private var unsynced = 0
-    /// The bytes that the kernel writes to the disk now.
-    private var writing: Range<Int64> = 0..<0
-    /// The place of the first byte that is not synced.
-    private var firstUnsynced = Int64.max
+    private var uncounted: Int = 0
 
-    init(path: String, bytes: Int64, isZeroed: Bool, call: StoreCall) throws(BackupError) {
+    init(path: String, bytes: Int64, isZeroed: Bool, pace: any WritePace, call: StoreCall) throws(BackupError) {
+        self.path = path
         self.bytes = bytes
         self.isZeroed = isZeroed
+        self.pace = pace
         stop = call.stop
         descriptor = open(path, O_WRONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .system("open \(path)") }
@@ -214,18 +213,20 @@ final class RestoreDestination {
             guard count > 0 else { throw Self.failure() }
             done += count
         }
-        unsynced += done
-        firstUnsynced = min(firstUnsynced, offset)
-        guard unsynced >= Self.syncBytes else { return }
-        unsynced = 0
-        // restic continues while the disk takes one batch.
-        if !writing.isEmpty {
-            guard ovm_finish_write(descriptor, writing.lowerBound, Int64(writing.count)) == 0 else { throw Self.failure() }
-            posix_fadvise(descriptor, off_t(writing.lowerBound), writing.count, POSIX_FADV_DONTNEED)
+        uncounted += done
+        if uncounted >= Self.countedBytes { try keepPace() }
+    }
+
+    /// restic waits at its pipe meanwhile.
+    private func keepPace() throws(BackupError) {
+        let pause: Duration
+        do throws(VolumeError) {
+            pause = try pace.pause(afterReading: 0, writing: uncounted, to: WrittenFile(descriptor: descriptor, path: path), hold: {})
+        } catch {
+            throw BackupError(error.kind == .full ? .destinationFull : .local, error.message)
         }
-        writing = firstUnsynced..<offset + Int64(done)
-        firstUnsynced = .max
-        guard ovm_begin_write(descriptor, writing.lowerBound, Int64(writing.count)) == 0 else { throw Self.failure() }
+        uncounted = 0
+        try stop.pause(for: pause)
     }
 
     private static func failure(_ code: Int32 = errno) -> BackupError {

@@ -92,7 +92,7 @@ package final class ResticStore: BackupStorePort {
     @discardableResult
     package func restore(
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool = true,
-        progress: @escaping @Sendable (Int) -> Void
+        pace: any WritePace, progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) -> Int? {
         // Several programs for each of many restores would take the memory of Domain-0, and the threads of the backups.
         let isAlone = restores.withLock { count in
@@ -104,13 +104,13 @@ package final class ResticStore: BackupStorePort {
         // Without the cache, each restic would fetch the index again.
         for mayShare in [isAlone && isZeroed && usesCache, false] {
             let outcome: DiskRestore.Outcome = try await run(on: target) { (restic) throws(BackupError) -> DiskRestore.Outcome in
-                let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, call: restic.call)
+                let destination = try RestoreDestination(path: path, bytes: bytes, isZeroed: isZeroed, pace: pace, call: restic.call)
                 let reader = usesCache ? restic : restic.withEmptyCache
                 return try DiskRestore.run(
                     disk: disk, of: backup, from: reader, into: destination, mayShare: mayShare, ProgressReport(progress))
             }
             sectorBytes = outcome.sectorBytes
-            guard let failure = await restore(outcome.folders, of: backup, in: target, into: path, progress) else { break }
+            guard let failure = await restore(outcome.folders, of: backup, in: target, into: path, pace, progress) else { break }
             // One restic tells a missing folder from a deleted backup. It also needs less memory, and only one connection.
             guard [.notFound, .local, .other].contains(failure.kind) else { throw failure }
         }
@@ -119,14 +119,15 @@ package final class ResticStore: BackupStorePort {
 
     /// Returns the first failure, when all programs have ended.
     private func restore(
-        _ folders: [Manifest.Disk], of backup: String, in target: BackupAccess, into path: String, _ progress: @Sendable (Int) -> Void
+        _ folders: [Manifest.Disk], of backup: String, in target: BackupAccess, into path: String, _ pace: any WritePace,
+        _ progress: @Sendable (Int) -> Void
     ) async -> BackupError? {
         await withTaskGroup(of: BackupError?.self) { (group) -> BackupError? in
             defer { group.cancelAll() }
             var begun = 0
             for done in folders.indices {
                 for folder in folders[begun..<min(folders.count, done + Self.restorers)] {
-                    group.addTask { await self.restore(folder, of: backup, in: target, into: path) }
+                    group.addTask { await self.restore(folder, of: backup, in: target, into: path, pace) }
                     begun += 1
                 }
                 if let ended = await group.next(), let failure = ended { return failure }
@@ -136,10 +137,12 @@ package final class ResticStore: BackupStorePort {
         }
     }
 
-    private func restore(_ folder: Manifest.Disk, of backup: String, in target: BackupAccess, into path: String) async -> BackupError? {
+    private func restore(
+        _ folder: Manifest.Disk, of backup: String, in target: BackupAccess, into path: String, _ pace: any WritePace
+    ) async -> BackupError? {
         do throws(BackupError) {
             try await run(on: target) { (restic) throws(BackupError) in
-                let destination = try RestoreDestination(path: path, bytes: folder.bytes, isZeroed: true, call: restic.call)
+                let destination = try RestoreDestination(path: path, bytes: folder.bytes, isZeroed: true, pace: pace, call: restic.call)
                 try DiskRestore.run(folder: folder, of: backup, from: restic, into: destination)
             }
             return nil
@@ -147,10 +150,11 @@ package final class ResticStore: BackupStorePort {
     }
 
     package func salvage(
-        _ source: BackupSource, in target: BackupAccess, into path: String, progress: @escaping @Sendable (Int) -> Void
+        _ source: BackupSource, in target: BackupAccess, into path: String, pace: any WritePace,
+        progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) -> [Int] {
         try await run(on: target) { (restic) throws(BackupError) in
-            let destination = try RestoreDestination(path: path, bytes: source.bytes, isZeroed: true, call: restic.call)
+            let destination = try RestoreDestination(path: path, bytes: source.bytes, isZeroed: true, pace: pace, call: restic.call)
             let salvage = DiskSalvage(name: source.disk, backup: source.backup, restic: restic, destination: destination)
             return try salvage.run(ProgressReport(progress))
         }

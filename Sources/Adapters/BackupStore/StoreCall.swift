@@ -38,6 +38,15 @@ final class CallStop: Sendable {
         if isSet.load(ordering: .relaxed) { throw BackupError(.cancelled) }
         if let end = deadline.withLock({ $0 }), end <= .now { throw BackupError(.unreadable, "the reading takes too long") }
     }
+
+    /// Blocks for a time, unless `check` fails meanwhile.
+    func pause(for time: Duration) throws(BackupError) {
+        let end: ContinuousClock.Instant = .now + time
+        while case let left = ContinuousClock.now.duration(to: end), left > .zero {
+            try check()
+            usleep(UInt32(min(left, Duration.milliseconds(100)) / Duration.microseconds(1)))
+        }
+    }
 }
 
 /// Passes on the progress of a call, at most once a second.

@@ -1,5 +1,5 @@
 package import AgentPorts
-package import DiskImages
+import DiskImages
 package import PoolModel
 
 /// The work on disk images that came from outside. It has a module of its own, because such images are hostile.

@@ -8,14 +8,7 @@ extension VolumeStorage {
         guard let backups else { throw .other("This agent cannot read backups. Report this as a bug in ovm.") }
         let lost = LostPieces()
         let recorded: RecordedSectors = RecordedSectors()
-        let reported: RestoredPart = RestoredPart()
-        // The store of backups writes the draft, and reports only its progress.
-        let progress: @Sendable (Int) -> Void = { [ledger = copies.ledger] permille in
-            let step: Int = permille - reported.permille.exchange(permille, ordering: .relaxed)
-            let bytes: Int64 = min(source.space, source.size).bytes / 1_000 * Int64(max(0, step))
-            ledger.add(written: bytes, in: work.volume.repository.identity, for: work.attempt.job)
-            work.progress(permille)
-        }
+        let way: CopyLane = lane(of: work.attempt.job, from: nil, to: work.volume.repository)
         var findings = try await make(work, size: .zero) { () throws(StorageStop) in
             let draft = try await threads.run { (_) throws(StorageStop) in
                 try work.engine.requireSpace(for: min(source.space, source.size).bytes)
@@ -24,12 +17,12 @@ extension VolumeStorage {
             try await whileSpaceLasts(work.engine) { () throws(VolumeError) in
                 do throws(BackupError) {
                     if source.allowsHoles {
-                        let pieces = try await backups.salvage(source, in: target, into: draft, progress: progress)
+                        let pieces = try await backups.salvage(source, in: target, into: draft, pace: way, progress: work.progress)
                         return lost.numbers.withLock { $0 = pieces }
                     }
                     let sectorBytes: Int? = try await backups.restore(
                         disk: source.disk, bytes: source.bytes, of: source.backup, in: target, into: draft, isZeroed: true,
-                        usesCache: !source.isTest, progress: progress)
+                        usesCache: !source.isTest, pace: way, progress: work.progress)
                     recorded.bytes.withLock { $0 = sectorBytes }
                 } catch { throw VolumeError(error, reading: source) }
             }
@@ -51,10 +44,6 @@ extension VolumeStorage {
 
 private final class LostPieces: Sendable {
     let numbers = Mutex<[Int]?>(nil)
-}
-
-private final class RestoredPart: Sendable {
-    let permille: Atomic<Int> = Atomic(0)
 }
 
 private final class RecordedSectors: Sendable {

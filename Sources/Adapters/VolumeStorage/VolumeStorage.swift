@@ -90,6 +90,7 @@ package final class VolumeStorage: VolumePort {
 
     /// Looks after the devices of guests until the task is cancelled. The first look resumes and thaws what a killed agent has left.
     package func tendGuestDevices() async {
+        if guests != nil { threads.begin { () throws(StorageStop) in try self.copies.mirrors.repair() } }
         repeat {
             sweepDevices()
             do {

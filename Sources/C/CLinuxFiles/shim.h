@@ -44,11 +44,7 @@ static inline int64_t ovm_copy_file_range(int source, int target, int64_t offset
 static inline int64_t ovm_next_data(int descriptor, int64_t offset) { return lseek(descriptor, offset, 3 /* SEEK_DATA */); }
 static inline int64_t ovm_next_hole(int descriptor, int64_t offset) { return lseek(descriptor, offset, 4 /* SEEK_HOLE */); }
 
-/* Begins to write changed pages to the disk; sync_file_range(2). */
-static inline int ovm_begin_write(int descriptor, int64_t offset, int64_t length) {
-    return (int)syscall(SYS_sync_file_range, descriptor, offset, length, 2u /* SYNC_FILE_RANGE_WRITE */);
-}
-/* Waits for the pages of a file that are on their way, and then begins to write the changed ones. */
+/* Waits for the pages of a file that are on their way, and then begins to write the changed ones; sync_file_range(2). */
 static inline int ovm_continue_write(int descriptor) {
     return (int)syscall(SYS_sync_file_range, descriptor, (int64_t)0, (int64_t)0, 3u /* WAIT_BEFORE | WRITE */);
 }

@@ -63,12 +63,13 @@ package protocol BackupStorePort: Sendable {
     @discardableResult
     func restore(
         disk: String, bytes: Int64, of backup: String, in target: BackupAccess, into path: String, isZeroed: Bool, usesCache: Bool,
-        progress: @escaping @Sendable (Int) -> Void
+        pace: any WritePace, progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) -> Int?
 
     /// Restores all readable pieces of a disk into a file or device of zeros. Returns the numbers of the other pieces, in order.
     func salvage(
-        _ source: BackupSource, in target: BackupAccess, into path: String, progress: @escaping @Sendable (Int) -> Void
+        _ source: BackupSource, in target: BackupAccess, into path: String, pace: any WritePace,
+        progress: @escaping @Sendable (Int) -> Void
     ) async throws(BackupError) -> [Int]
 
     /// Deletes backups. Identifiers that the target does not have are ignored. Only `prune` frees their space. *Exclusive.*

@@ -84,7 +84,7 @@ package protocol CapturedImage: Sendable {
     /// A path under which the agent's children can open the raw image until the capture ends. It may lead through /proc.
     var path: String { get }
 
-    /// Fills the buffer from `offset`. It blocks, and many threads may call it at once.
+    /// Fills the buffer from `offset`. It blocks, also for the pauses of the server's copies. Many threads may call it at once.
     ///
     /// - Returns: the number of bytes, which is less than the buffer's only at the end of the image.
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(VolumeError) -> Int

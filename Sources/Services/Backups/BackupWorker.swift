@@ -236,10 +236,9 @@ struct BackupWorker: Sendable {
                 let seal: WritePosition? = file.repository.kind.hasFiles ? await writes.position(of: file, in: nil) : nil
                 // A file that somebody has removed must not keep the accounts from being saved. The job fails afterwards.
                 let capture: any Capture
-                do {
-                    capture = try await captures.capture(
-                        CaptureRequest(disks: [.volume(file)], isRunning: false, tracksChanges: seal == nil))
-                } catch {
+                var request: CaptureRequest = CaptureRequest(disks: [.volume(file)], isRunning: false, tracksChanges: seal == nil)
+                request.job = operation.job
+                do { capture = try await captures.capture(request) } catch {
                     unreadable = unreadable ?? error
                     continue
                 }

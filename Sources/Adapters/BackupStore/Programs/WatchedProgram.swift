@@ -111,7 +111,9 @@ struct WatchedProgram {
                 if count <= 0 { open[index].fd = -1 }
                 let part = UnsafeRawBufferPointer(rebasing: buffer[..<max(0, count)])
                 if index == 0 {
+                    let began: ContinuousClock.Instant = .now
                     try onOutput(part)
+                    watch.excuse(began.duration(to: .now))
                 } else {
                     errors = (errors + part).suffix(Self.errorBytes)
                     if let fault = lines.add(part).compactMap(judge).first { throw fault }
@@ -156,6 +158,9 @@ struct StallWatch {
     private var lastLook = ContinuousClock.now
 
     init(process: pid_t) { self.process = process }
+
+    /// Leaves out a time in which the program has waited for its reader.
+    mutating func excuse(_ time: Duration) { lastProgress += time }
 
     /// The time since the last progress.
     mutating func silence(viewRequests: Int64) -> Duration {

@@ -10,6 +10,7 @@ extension VolumeStorage: CapturePort {
         // Afterwards each image has its device open.
         let held = await active.hold(places)
         defer { active.release(held) }
+        let escort: CopyControl.Escort? = if let job: TaskID = request.job { await copies.escort(job) } else { nil }
         do throws(StorageStop) {
             return try await threads.run { (stop) throws(StorageStop) in
                 let sources = try request.disks.map { (disk) throws(StorageStop) in try self.source(disk, request) }
@@ -17,14 +18,12 @@ extension VolumeStorage: CapturePort {
                 var disks: [CapturedDisk] = []
                 for (disk, image) in zip(request.disks, moment.images) {
                     let isRecorded = request.recorded.contains(disk)
-                    var account: CopyLedger.Entry?
-                    if let job: TaskID = request.job, case .volume(let place) = disk {
-                        account = CopyLedger.Entry(of: job, in: place.repository.identity, self.copies.ledger)
-                    }
+                    let home: RepositoryPlace? = if case .volume(let place) = disk { place.repository } else { nil }
+                    let way: CopyLane = self.lane(of: request.job, from: home, to: nil)
                     let isCompared: Bool = request.tracksChanges && !isRecorded
-                    disks.append(try CapturedDisk(image, comparing: isCompared, isRecorded: isRecorded, account, stop))
+                    disks.append(try CapturedDisk(image, comparing: isCompared, isRecorded: isRecorded, way, stop))
                 }
-                return CapturedMoment(disks: disks, isFrozen: moment.isFrozen, threads: self.threads)
+                return CapturedMoment(disks: disks, isFrozen: moment.isFrozen, threads: self.threads, escort: escort)
             }
         } catch { throw error.failure }
     }
@@ -52,10 +51,12 @@ private struct CapturedMoment: Capture {
     let disks: [CapturedDisk]
     let isFrozen: Bool
     let threads: StorageThreads
+    let escort: CopyControl.Escort?
 
     var images: [any CapturedImage] { disks }
 
     func end(_ ending: CaptureEnding) async {
+        escort?.end()
         // If the storage does not answer, the thread finishes the work later.
         do throws(StorageStop) { try await threads.run { (_) throws(StorageStop) in for disk in disks { disk.end(ending) } } } catch {
             return
@@ -64,6 +65,11 @@ private struct CapturedMoment: Capture {
 }
 
 private final class CapturedDisk: CapturedImage {
+    private struct Reader: Sendable {
+        let file: OpenFile
+        let lane: CopyLane
+    }
+
     let bytes: Int64
     let sectorBytes: Int
     let stamps: [Int64]
@@ -73,13 +79,12 @@ private final class CapturedDisk: CapturedImage {
     private let image: StillImage
     private let isCompared: Bool
     private let isRecorded: Bool
-    private let account: CopyLedger.Entry?
+    private let ended: StopSign = StopSign()
     /// Nil after the end, because an open device cannot be removed.
-    private let file: Mutex<OpenFile?>
+    private let reader: Mutex<Reader?>
 
-    init(_ image: StillImage, comparing: Bool, isRecorded: Bool, _ account: CopyLedger.Entry?, _ stop: StopSign) throws(StorageStop) {
+    init(_ image: StillImage, comparing: Bool, isRecorded: Bool, _ lane: CopyLane, _ stop: StopSign) throws(StorageStop) {
         let disk = try image.still()
-        self.account = account
         self.image = image
         isCompared = comparing
         self.isRecorded = isRecorded
@@ -90,7 +95,7 @@ private final class CapturedDisk: CapturedImage {
         guard try opened.length() <= 64 << 40 else { throw .other("The disk \(disk.path) has more than 64 TiB. Use smaller disks.") }
         // Linux would read ahead into the pieces that have not changed.
         _ = posix_fadvise(opened.descriptor, 0, 0, POSIX_FADV_RANDOM)
-        file = Mutex(opened)
+        reader = Mutex(Reader(file: opened, lane: lane))
         bytes = try opened.length()
         sectorBytes = try opened.sectorBytes()
         let survey = try disk.survey(bytes: bytes, comparing: comparing, stop)
@@ -102,12 +107,16 @@ private final class CapturedDisk: CapturedImage {
 
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(VolumeError) -> Int {
         do throws(StorageStop) {
-            guard let file = file.withLock({ $0 }) else { throw .cancelled }
-            let rest = PieceSet.pieceBytes - offset % PieceSet.pieceBytes
-            _ = posix_fadvise(file.descriptor, off_t(offset), off_t(rest), POSIX_FADV_WILLNEED)
-            let count = try file.read(into: buffer, at: offset)
-            guard count == Int(max(0, min(Int64(buffer.count), bytes - offset))) else { throw .system("read \(path)", EIO) }
-            account?.add(read: count)
+            guard let reader: Reader = reader.withLock({ $0 }) else { throw .cancelled }
+            let count: Int = Int(max(0, min(Int64(buffer.count), bytes - offset)))
+            try reader.lane.read(count, for: nil, ended) { (part) throws(StorageStop) in
+                let start: Int64 = offset + Int64(part.lowerBound)
+                // A guest's request would wait behind all bytes that are read ahead.
+                let ahead: Int64 = min(PieceSet.pieceBytes - start % PieceSet.pieceBytes, Int64(reader.lane.pieceBytes))
+                _ = posix_fadvise(reader.file.descriptor, off_t(start), off_t(ahead), POSIX_FADV_WILLNEED)
+                let room: UnsafeMutableRawBufferPointer = UnsafeMutableRawBufferPointer(rebasing: buffer[part])
+                guard try reader.file.read(into: room, at: start) == part.count else { throw .system("read \(path)", EIO) }
+            }
             return count
         } catch {
             try confirm()
@@ -118,7 +127,8 @@ private final class CapturedDisk: CapturedImage {
     func confirm() throws(VolumeError) { do throws(StorageStop) { try image.still().confirm() } catch { throw error.failure } }
 
     func end(_ ending: CaptureEnding) {
-        file.withLock { $0 = nil }
+        ended.set()
+        reader.withLock { $0 = nil }
         image.end { (disk) throws(StorageStop) in
             switch ending {
             case .release: break

@@ -12,7 +12,7 @@ struct ExportedDiskReader {
     private let lane: CopyLane
     private let stop: StopSign
 
-    /// - Parameter draft: the file of the export. A read can complete a piece, and the lane then brings the draft's pages to the storage.
+    /// - Parameter draft: the file of the export.
     init(_ file: OpenFile, into draft: OpenFile, _ lane: CopyLane, _ stop: StopSign) throws(StorageStop) {
         self.file = file
         self.draft = draft
@@ -40,18 +40,12 @@ struct ExportedDiskReader {
         let start: Int64 = Int64(unit * Self.unit)
         let wanted: Int = Int(min(Int64(count), length - start))
         var bytes: [UInt8] = [UInt8](repeating: 0, count: count)
-        var done: Int = 0
-        while done < wanted {
-            let part: Range<Int> = done..<min(wanted, done + lane.pieceBytes)
-            try lane.step(reading: part.count, to: draft, stop) { () throws(StorageStop) in
-                let found: Result<Int, StorageStop> = bytes.withUnsafeMutableBytes { buffer in
-                    let rest: UnsafeMutableRawBufferPointer = UnsafeMutableRawBufferPointer(rebasing: buffer[part])
-                    return Result { () throws(StorageStop) in try file.read(into: rest, at: start + Int64(part.lowerBound)) }
-                }
-                guard try found.get() == part.count else { throw .shrunk(file.path) }
-                return 0
+        try lane.read(wanted, for: draft, stop) { (part) throws(StorageStop) in
+            let found: Result<Int, StorageStop> = bytes.withUnsafeMutableBytes { buffer in
+                let rest: UnsafeMutableRawBufferPointer = UnsafeMutableRawBufferPointer(rebasing: buffer[part])
+                return Result { () throws(StorageStop) in try file.read(into: rest, at: start + Int64(part.lowerBound)) }
             }
-            done = part.upperBound
+            guard try found.get() == part.count else { throw .shrunk(file.path) }
         }
         return bytes
     }

@@ -10,6 +10,8 @@ extension VolumeStorage: DiskCarrier {
     ) async -> DomainOperationResult {
         let held = await active.hold([disk.original])
         defer { active.release(held) }
+        let escort: CopyControl.Escort = await copies.escort(disk.attempt.job)
+        defer { escort.end() }
         return await carry(link) { tunnel in
             await DiskSender(storage: self, disk: disk, tunnel: tunnel, progress: progress).send(meanwhile)
         }
@@ -153,7 +155,8 @@ private struct DiskSender: Sendable {
         defer { guardian.dismiss() }
         try mirror.begin(file, stop) { () throws(StorageStop) in try tunnel.check(stop) }
         do throws(StorageStop) {
-            try mirror.awaitCopy(WorkWatch(stop, progress: progress) { () throws(StorageStop) in try tunnel.check(stop) })
+            let watch: WorkWatch = WorkWatch(stop, progress: progress) { () throws(StorageStop) in try tunnel.check(stop) }
+            try mirror.awaitCopy(watch, storage.lane(of: disk.attempt.job, from: disk.original.repository, to: nil), storage.copies.mirrors)
             progress(1_000)
             hasCopied.yield(mirror.path)
             while !finish.isSet(within: GuestMirror.pause) {

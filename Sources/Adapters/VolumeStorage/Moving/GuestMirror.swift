@@ -137,11 +137,16 @@ struct GuestMirror: Sendable {
     }
 
     /// Returns when both disks have the same content.
-    func awaitCopy(_ watch: WorkWatch) throws(StorageStop) {
-        let all = try missing()
-        while case let left = try missing(), left > 0 {
+    func awaitCopy(_ watch: WorkWatch, _ lane: CopyLane, _ throttle: MirrorThrottle) throws(StorageStop) {
+        let brake: MirrorBrake = MirrorBrake(of: device.name, lane, throttle)
+        let all: Int64 = try missing()
+        var left: Int64 = all
+        while left > 0 {
             try watch.advance(to: all - left, of: all)
-            try watch.stop.pause(for: Self.pause)
+            try brake.run(for: Self.pause, watch.stop)
+            let present: Int64 = try missing()
+            brake.note(Int(max(0, left - present) * MirrorTable.region * 512))
+            left = present
         }
     }
 

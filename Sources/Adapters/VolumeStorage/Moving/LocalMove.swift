@@ -56,8 +56,9 @@ struct LocalMove {
         try await storage.threads.run { (stop) throws(StorageStop) in
             let mirror = if let adopted { adopted } else { try Self.begin(work, from: original, storage, guests, stop) }
             do throws(StorageStop) {
-                try mirror.awaitCopy(
-                    WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) })
+                let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
+                let way: CopyLane = storage.lane(of: work.attempt.job, from: original.repository, to: place.repository)
+                try mirror.awaitCopy(watch, way, storage.copies.mirrors)
                 // The kernel does not flush what it copies.
                 try work.engine.open(place.file).sync()
                 try mirror.requireCopy()

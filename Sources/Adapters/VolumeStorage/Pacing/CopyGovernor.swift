@@ -13,6 +13,8 @@ struct CopyGovernor: Sendable {
 
     static let restTime: Duration = .milliseconds(400)
     private static let restPeriod: Int64 = 5_000
+    /// For copies that no guest feels. It is a multiple of the other period, so the servers still rest together.
+    private static let rareRestPeriod: Int64 = 20_000
     /// The storage finishes the last piece in this first part of a rest.
     private static let drainTime: Duration = .milliseconds(120)
     /// The windows of about four rests. So the usual latency follows the guests' own load.
@@ -32,6 +34,7 @@ struct CopyGovernor: Sendable {
     /// The highest mean latency of a window that does not count as slow.
     private var tolerated: [String: Duration] = [:]
     private var rest: Range<MonotonicInstant>?
+    private var isRestRare: Bool = false
     private var hasRested: Bool = false
     private var wasFelt: Bool = false
     private var windows: Int = 0
@@ -51,17 +54,21 @@ struct CopyGovernor: Sendable {
             hasRested = true
             return
         }
-        if !active.isEmpty { planRest(after: end, wall: wall) }
+        if !active.isEmpty {
+            planRest(after: end, wall: wall, isUnfelt: gear == .fastest && active.allSatisfy { tolerated[$0.gauge] != nil })
+        }
         if hasRested || rest == nil { judge(active) }
     }
 
-    private mutating func planRest(after now: MonotonicInstant, wall: PoolTime) {
+    private mutating func planRest(after now: MonotonicInstant, wall: PoolTime, isUnfelt: Bool) {
         // A copy that ends within the first moment never rests.
         var wait: Int64 = 50
         if let rest {
-            guard now >= rest.upperBound else { return }
+            guard now >= rest.upperBound || (isRestRare && !isUnfelt) else { return }
+            isRestRare = isUnfelt
+            let period: Int64 = isUnfelt ? Self.rareRestPeriod : Self.restPeriod
             let soonest: Int64 = 2_000
-            wait = soonest + (Self.restPeriod - (wall.milliseconds + soonest) % Self.restPeriod) % Self.restPeriod
+            wait = soonest + (period - (wall.milliseconds + soonest) % period) % period
         }
         let start: MonotonicInstant = now + .milliseconds(wait)
         rest = start..<start + Self.restTime

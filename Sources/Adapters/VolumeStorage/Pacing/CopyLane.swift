@@ -1,6 +1,5 @@
 import AgentPorts
 import CLinuxFiles
-import DiskImages
 import Glibc
 import PoolModel
 import Synchronization
@@ -34,15 +33,16 @@ final class CopyLane: Sendable {
     private static let leastFlush: Int = 8 << 20
     /// The parts of a download are small. A pause for each one would take longer than its bytes allow.
     private static let shortestLimitPause: Duration = .milliseconds(20)
+    private static let mostDebt: Duration = .seconds(5)
 
-    private let job: TaskID
+    private let job: TaskID?
     private let ends: [End]
     private let control: CopyControl
     private let keepsCache: Bool
     private let state: Mutex<State> = Mutex(State())
 
     /// - Parameter keepsCache: whether somebody reads the written pages soon. Otherwise they must not push out those of others.
-    init(_ job: TaskID, _ ends: [End], _ control: CopyControl, keepsCache: Bool) {
+    init(_ job: TaskID?, _ ends: [End], _ control: CopyControl, keepsCache: Bool) {
         self.job = job
         self.ends = ends
         self.control = control
@@ -66,6 +66,37 @@ final class CopyLane: Sendable {
         defer { withExtendedLifetime(target) {} }
         try stop.pause(for: try account(read: count, written: written, to: file, in: WorkWatch.now() - begin, hold: {}))
     }
+
+    /// Reads bytes in as many steps as the gear needs.
+    ///
+    /// - Parameters:
+    ///   - target: the file that the same copy writes. A read can complete a piece, which must then reach the storage.
+    ///   - work: reads one part. It gets the place of the part within the bytes.
+    func read(_ count: Int, for target: OpenFile?, _ stop: StopSign, _ work: (Range<Int>) throws(StorageStop) -> Void) throws(StorageStop) {
+        var done: Int = 0
+        while done < count {
+            let part: Range<Int> = done..<min(count, done + pieceBytes)
+            try step(reading: part.count, to: target, stop) { () throws(StorageStop) in
+                try work(part)
+                return 0
+            }
+            done = part.upperBound
+        }
+    }
+
+    /// Counts bytes that the kernel has copied by itself, and returns the terms for its next ones. It does not block.
+    func terms(afterCopying bytes: Int) -> MirrorGovernor.Terms {
+        let now: MonotonicInstant = WorkWatch.now()
+        let advice: [CopyStation.Advice] = self.advice(at: now)
+        let debt: Duration = charge(read: bytes, written: bytes, advice)
+        let limits: [CopyPace] = self.limits(advice)
+        // The kernel cannot go as slowly as each limit asks. The other copies must not wait for ever because of that.
+        for limit in limits { limit.forgive(after: now + Self.mostDebt) }
+        return MirrorGovernor.Terms(gear: advice.map(\.gear).max() ?? .fastest, limit: limits.map(\.bytesPerSecond).min(), debt: debt)
+    }
+
+    /// Whether the copies rest now, so that a governor can measure the usual latency.
+    var isResting: Bool { advice(at: WorkWatch.now()).contains { $0.rest > .zero } }
 
     /// Writes bytes in as many steps as the gear needs.
     ///
@@ -125,12 +156,14 @@ final class CopyLane: Sendable {
 
     private func advice(at now: MonotonicInstant) -> [CopyStation.Advice] { ends.map { $0.station.advice(at: now, probing: $0.engine) } }
 
+    private func limits(_ advice: [CopyStation.Advice]) -> [CopyPace] { (advice.map(\.limit) + [control.limit]).compactMap { $0 } }
+
     private func pieceBytes(_ advice: [CopyStation.Advice]) -> Int {
         let bound: QueueBound = state.withLock { $0.bound }
         let gear: CopyGear = advice.map(\.gear).max() ?? .fastest
         var bytes: Int = min(bound.pieceBytes, max(gear.pieceBytes, bound.leastPieceBytes))
         // A low limit must give an even stream, and a new limit must apply soon.
-        for limit in (advice.map(\.limit) + [control.limit]).compactMap({ $0 }) { bytes = min(bytes, Int(limit.bytesPerSecond / 8)) }
+        for limit in limits(advice) { bytes = min(bytes, Int(limit.bytesPerSecond / 8)) }
         return max(1, bytes >> 16) << 16
     }
 
@@ -145,8 +178,10 @@ final class CopyLane: Sendable {
         let now: MonotonicInstant = WorkWatch.now()
         var pause: Duration = moved > 0 ? control.limit?.pause(before: moved, at: now) ?? .zero : .zero
         for (end, advice) in zip(ends, advice) {
-            control.ledger.add(
-                read: Int64(end.isRead ? read : 0), written: Int64(end.isWritten ? written : 0), in: end.station.repository, for: job)
+            if let job {
+                control.ledger.add(
+                    read: Int64(end.isRead ? read : 0), written: Int64(end.isWritten ? written : 0), in: end.station.repository, for: job)
+            }
             let bytes: Int = end.isRead && end.isWritten ? moved : end.isRead ? read : written
             if bytes > 0, let limit: CopyPace = advice.limit { pause = max(pause, limit.pause(before: bytes, at: now)) }
         }

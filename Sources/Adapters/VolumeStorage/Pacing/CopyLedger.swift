@@ -4,24 +4,6 @@ import Synchronization
 
 /// Counts the bytes of the running jobs, so that a diagnosis can name the job that loads a repository.
 final class CopyLedger: Sendable {
-    /// Lists a job that reads without a lane, for as long as this object lives.
-    final class Entry: Sendable {
-        private let job: TaskID
-        private let repository: UniqueIdentifier
-        private let ledger: CopyLedger
-
-        init(of job: TaskID, in repository: UniqueIdentifier, _ ledger: CopyLedger) {
-            self.job = job
-            self.repository = repository
-            self.ledger = ledger
-            ledger.open(job)
-        }
-
-        deinit { ledger.close(job) }
-
-        func add(read count: Int) { ledger.add(read: Int64(count), in: repository, for: job) }
-    }
-
     private struct Account {
         var users: Int = 0
         var traffic: [UniqueIdentifier: CopyTraffic] = [:]

@@ -18,4 +18,7 @@ final class CopyPace: Sendable {
             return start - now
         }
     }
+
+    /// Lets nobody wait beyond this time for the bytes so far.
+    func forgive(after time: MonotonicInstant) { paid.withLock { $0 = min($0, time) } }
 }

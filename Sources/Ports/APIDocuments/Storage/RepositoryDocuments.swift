@@ -124,7 +124,7 @@ package struct ChangeRepositoryRequest: APIObject {
                 "The limit for the sizes of all volumes together, in percent of the capacity."),
             Field(
                 "copyLimitMiBPerSecond", .whole(PoolLimits.copyLimits),
-                "The limit for the copies, imports, exports and uploads of each server there. 0 removes it."),
+                "The limit for the copies, imports, exports, uploads, backups and restores of each server there. 0 removes it."),
         ])
 
     package init(name: String? = nil, overcommitPercent: Int? = nil) {
