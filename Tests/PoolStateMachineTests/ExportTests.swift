@@ -90,6 +90,44 @@ struct ExportTests {
         expectRefused(pool.scene.apply(.volume(copy, .delete), by: sara), .volumeNotFound)
     }
 
+    @Test(
+        "only a qcow2 export of resting disks that cannot be cloned makes no copies", arguments: ExportFormat.allCases,
+        ["runs", "can clone", "rests"])
+    mutating func choosesSources(_ format: ExportFormat, fact: String) throws {
+        let machine = try makeMachine()
+        for server in pool.scene.state.activeServers { pool.see(by: server.id, canClone: fact == "can clone") }
+        if fact == "runs" { try pool.scene.start(machine) }
+
+        let outcome = try export(format)
+
+        let task = try pool.scene.task(outcome)
+        let isDirect = format == .qcow2 && fact == "rests"
+        let copies = exports.filter { $0.hasSuffix(".copy") }
+        #expect(copies.count == (isDirect ? 0 : 2))
+        #expect(pool.scene.state.storageJobs[task]?.isSnapshot == !isDirect)
+    }
+
+    @Test("disks that an export reads stay as they are until its last file, and no failure deletes them", arguments: [true, false])
+    mutating func holdsOriginals(fails: Bool) throws {
+        let machine = try makeMachine()
+        for server in pool.scene.state.activeServers { pool.see(by: server.id, canClone: false) }
+        let outcome = try export(.qcow2)
+        let task = try pool.scene.task(outcome)
+
+        for last in [false, true] {
+            expectRefused(pool.scene.apply(.startMachine(machine)), .noServerFits)
+            expectRefused(pool.scene.apply(.volume(try StorageScene.reference("web-b"), .resize(Mebibytes(1_100)))), .volumeInUse)
+            pool.scene.report(task, last && fails ? .failed(cause: .foreign("It has changed.")) : .done(StorageFindings()))
+        }
+        finishAll()
+
+        try pool.scene.start(machine)
+        #expect(try pool.task(task).state == (fails ? .failed : .done))
+        #expect(exports == (fails ? ["xvda"] : ["xvda", "xvdb"]).map { "web-\(task)-\($0).qcow2" })
+        #expect(try ["web-a", "web-b"].map { try pool.volume($0).state } == [.ready, .ready])
+        #expect(pool.scene.state.inconsistency == nil)
+    }
+
     @Test("an export does not keep the machine of a lost server from starting elsewhere")
     mutating func givesWay() throws {
         let machine = try makeMachine()

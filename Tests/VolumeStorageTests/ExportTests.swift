@@ -63,6 +63,29 @@ struct ExportTests {
         try shell(format == .raw ? "cmp \(disk).copy file" : "qemu-img check -f qcow2 file")
     }
 
+    @Test("the machine's own disk is exported only if it is whole, and nobody writes to it", arguments: ["rests", "changed", "lost data"])
+    func readsOriginal(fate: String) async throws {
+        var disk = scene.volume("disks/web.img")
+        await scene.perform(.create(disk, size: Mebibytes(2)), attempt(2))
+        disk.size = Mebibytes(2)
+        put("guest", at: disk.path)
+        if fate == "lost data" { try shell("truncate -s -512 \(disk.path)") }
+        guard case .export(let file, let sources, var recipe) = try operation(.qcow2, [ExportSource(disk, size: disk.size)]) else {
+            throw VolumeError(.other, "the operation is not an export")
+        }
+        recipe.readsOriginal = true
+
+        let result = await scene.storage.perform(.export(file, from: sources, recipe), as: attempt(5)) { [path = disk.path] _ in
+            if fate == "changed" { put("other", at: path) }
+        }
+
+        if fate == "rests" {
+            try shell("qemu-img compare -f raw -F qcow2 \(disk.path) file")
+        } else {
+            #expect(result.cause?.contains("has \(fate)") == true && scene.names("exports") == ["0.copy", "1.copy"])
+        }
+    }
+
     @Test("the lost end of a file that became shorter does not count as a hole")
     func noticesShorterFile() throws {
         let file = OpenFile(descriptor: Glibc.open(scene.path("exports/0.copy"), O_RDWR), path: "0.copy")

@@ -37,8 +37,8 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var storageRoots: [String]?
     /// The long-term limit on requests of one account to the query port, per second, 1 to 1,000,000. If absent, it is 1,000.
     package var requestsPerSecond: Int?
-    /// The limit for all copies, imports, exports, uploads, backups and restores of this server together, in MiB per second, 1 to 1,000,000.
-    /// If absent, there is none.
+    /// The limit for all copies, imports, exports, uploads, backups and restores of this server together, in MiB per second, 1 to
+    /// 1,000,000. If absent, there is none.
     package var storageMebibytesPerSecond: Int?
     /// The time for the guests of one start order when the server goes down, in seconds, 1 to 1,200. If absent, it is 180.
     package var shutdownSeconds: Int?

@@ -192,8 +192,7 @@ extension VolumeStorage {
         let source = engine(for: original.repository)
         let way: CopyLane = lane(of: work.attempt.job, from: original.repository, to: repository)
         let sibling = original.repository == repository ? original.file : nil
-        // A simulated device of Ceph is a file whose time is always the present second (QEMU, block/export/fuse.c).
-        let showsWritesByTime: Bool = original.repository.kind != .ceph
+        let home: RepositoryPlace = original.repository
         return try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (stop) throws(StorageStop) in
                 if sibling != nil, try work.engine.cloneDraft(work.file, as: work.attempt, of: original) { return }
@@ -209,12 +208,9 @@ extension VolumeStorage {
                 // A thick draft has its space already.
                 if !repository.kind.isThick { try work.engine.requireSpace(for: original.status().allocatedBytes) }
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
-                // The pool may have expected a clone, or may not know the writer.
-                let resting: RestingDisk? = showsWritesByTime ? try RestingDisk(original) : nil
-                let writes = DeviceWrites.watching(original, system: self.settings.system)
+                let others: OriginalWatch = try OriginalWatch(on: original, in: home, system: self.settings.system)
                 try DiskCopy(source: original, target: draft.file, lane: way, watch: watch).run()
-                try resting?.confirm()
-                try writes?.requireNone()
+                try others.requireUnchanged()
             }
             return nil
         }

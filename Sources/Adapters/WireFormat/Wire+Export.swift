@@ -64,6 +64,7 @@ extension WireExportRecipe {
         machineName = hardware.name.text
         addresses = hardware.addresses
         isUefi = hardware.isUEFI
+        readsOriginal = recipe.readsOriginal
         (memoryMebibytes, virtualCpus) = (Int64(hardware.size.memory.count), Int64(hardware.size.virtualCPUs))
         if let known = hardware.guest { guest = WireExportedGuest(known) }
     }
@@ -75,7 +76,9 @@ extension WireExportRecipe {
         var hardware = ExportedHardware(
             name: try WireField.machineName(machineName, "export.machine_name"), size: size, addresses: addresses, isUEFI: isUefi)
         hardware.guest = hasGuest ? guest.model : nil
-        return ExportRecipe(try WireField.exportFormat(format), disks: disks.map(\.model), hardware: hardware)
+        var recipe: ExportRecipe = ExportRecipe(try WireField.exportFormat(format), disks: disks.map(\.model), hardware: hardware)
+        recipe.readsOriginal = readsOriginal
+        return recipe
     }
 }
 

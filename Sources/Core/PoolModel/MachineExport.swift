@@ -85,6 +85,8 @@ package struct ExportRecipe: Hashable, Sendable {
     /// Temporary copies, which no guest changes. Only an OVA file has more than one.
     package let disks: [ExportedDisk]
     package let hardware: ExportedHardware
+    /// Whether the only disk is the machine's own, and no copy. The machine cannot start while the file is made.
+    package var readsOriginal: Bool = false
 
     package init(_ format: ExportFormat, disks: [ExportedDisk], hardware: ExportedHardware) {
         self.format = format

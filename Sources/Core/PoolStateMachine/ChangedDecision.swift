@@ -134,6 +134,9 @@ struct ChangedDecision: Sendable {
     /// The master opens alerts about load and growth. A master of format 1 would end them, because it measures nothing.
     static let poolWatchesLoad: ChangedDecision = ChangedDecision(format: 2)
 
+    /// An export as qcow2 reads disks that rest, if their storage cannot clone. An agent of format 1 would let their machine start.
+    static let exportReadsRestingDisks: ChangedDecision = ChangedDecision(format: 2)
+
     /// In the order of their repairs.
     static let all: [ChangedDecision] = [
         .ruleIsReviewedAfterChange, .volumeKnowsItsPast, .lifetimeCountsFromPoolTime, .backupsAreProved, .recoveryAwaitsDescriptions,
@@ -145,7 +148,7 @@ struct ChangedDecision: Sendable {
         .jobsAvoidSilentStorage, .managerGrantsAddresses, .lostNetworkCutsOff, .poolAdvisesQuotas,
         .userPathsAvoidStorage, .fileOfGroupIsPrivate, .connectionsReportEncryption, .poolWatchesLoad,
         .browsersGetLimitedAuthority, .singleSignOnLimitsTokens, .secondFactorEndsTokens, .alertNeedsRoleOfRemedy,
-        .secretsAreSealed, .tunnelsAreEncrypted,
+        .secretsAreSealed, .tunnelsAreEncrypted, .exportReadsRestingDisks,
     ]
 
     /// The first format with the new decision.

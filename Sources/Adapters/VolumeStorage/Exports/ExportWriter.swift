@@ -19,7 +19,10 @@ struct ExportWriter: Sendable {
         var findings = try await storage.make(work, size: .zero) { () throws(StorageStop) in
             switch recipe.format {
             case .raw: try await copy(first)
-            case .qcow2: return try await storage.threads.run { (stop) throws(StorageStop) in try convert(first, in: folder, stop) }
+            case .qcow2:
+                return try await storage.threads.run { (stop) throws(StorageStop) in
+                    try recipe.readsOriginal ? convert(original: first, in: folder, stop) : convert(first, in: folder, stop)
+                }
             case .ova: try await storage.threads.run { (stop) throws(StorageStop) in try pack(disks, recipe, in: folder, stop) }
             }
             return try await storage.threads.run { (stop) throws(StorageStop) in try digestOfDraft(in: folder, stop) }
@@ -52,6 +55,14 @@ struct ExportWriter: Sendable {
             try work.engine.requireSpace(for: source.status().allocatedBytes)
             try DiskCopy(source: source, target: draft.file, lane: lane(from: disk), watch: watch(0..<Self.written, stop)).run()
         }
+    }
+
+    private func convert(original disk: ExportSource, in folder: any FileEngine, _ stop: StopSign) throws(StorageStop) -> SHA256Digest {
+        let watch: OriginalWatch = try OriginalWatch(on: try open(disk), in: disk.place.repository, system: storage.settings.system)
+        try storage.engine(for: disk.place.repository).requireSound(disk.place, of: storage.pool)
+        let digest: SHA256Digest = try convert(disk, in: folder, stop)
+        try watch.requireUnchanged()
+        return digest
     }
 
     private func convert(_ disk: ExportSource, in folder: any FileEngine, _ stop: StopSign) throws(StorageStop) -> SHA256Digest {

@@ -5117,6 +5117,8 @@ nonisolated struct WireExportRecipe: Sendable {
   /// Clears the value of `guest`. Subsequent reads from it will return its default value.
   mutating func clearGuest() {self._guest = nil}
 
+  var readsOriginal: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -22353,7 +22355,7 @@ nonisolated extension WireExportedGuest: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ExportRecipe"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}disks\0\u{3}machine_name\0\u{3}memory_mebibytes\0\u{3}virtual_cpus\0\u{1}addresses\0\u{3}is_uefi\0\u{1}guest\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}format\0\u{1}disks\0\u{3}machine_name\0\u{3}memory_mebibytes\0\u{3}virtual_cpus\0\u{1}addresses\0\u{3}is_uefi\0\u{1}guest\0\u{3}reads_original\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -22369,6 +22371,7 @@ nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 6: try { try decoder.decodeRepeatedUInt64Field(value: &self.addresses) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isUefi) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._guest) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.readsOriginal) }()
       default: break
       }
     }
@@ -22403,6 +22406,9 @@ nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._Me
     try { if let v = self._guest {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    if self.readsOriginal != false {
+      try visitor.visitSingularBoolField(value: self.readsOriginal, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -22415,6 +22421,7 @@ nonisolated extension WireExportRecipe: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.addresses != rhs.addresses {return false}
     if lhs.isUefi != rhs.isUefi {return false}
     if lhs._guest != rhs._guest {return false}
+    if lhs.readsOriginal != rhs.readsOriginal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

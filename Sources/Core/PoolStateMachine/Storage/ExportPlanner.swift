@@ -1,6 +1,6 @@
 import PoolModel
 
-/// Checks the export of a machine, and plans its volumes: a temporary copy of each disk, and the files that are made of the copies.
+/// Checks the export of a machine, and plans its volumes: the files, and usually a temporary copy of each disk before them.
 ///
 /// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
 struct ExportPlanner {
@@ -30,26 +30,41 @@ struct ExportPlanner {
         try RepositoryRoom(state.storage, state.serverTable).require([(repository.id, .zero, Mebibytes(1))])
 
         var plan = Plan(machine: machine, format: request.format, owners: owners)
+        let isDirect: Bool = needsNoCopies(of: originals, for: request.format)
+        let sources: [ExportedDisk] = isDirect ? request.disks : try addCopies(of: originals, as: request.disks, to: &plan)
+        var hardware = ExportedHardware(
+            name: machine.name, size: machine.requirements.size, addresses: machine.requirements.interfaces.map { $0.address ?? 0 },
+            isUEFI: request.isUEFI)
+        hardware.guest = request.guest
+        for disks in request.format == .ova ? [sources] : sources.map({ [$0] }) {
+            var file = try nextVolume(
+                of: plan, in: repository, format: request.format, device: request.format == .ova ? nil : disks[0].device)
+            (file.owner, file.group) = (owners.owner, owners.group)
+            var recipe: ExportRecipe = ExportRecipe(request.format, disks: disks, hardware: hardware)
+            recipe.readsOriginal = isDirect
+            plan.volumes.append(PlannedVolume(volume: file, origin: .exported(recipe)))
+        }
+        return plan
+    }
+
+    /// No machine starts while a job reads its disks. A qcow2 image takes about as long as a full copy, so a start waits no longer for it.
+    /// A clone is quicker, and the other formats need much longer to compress their data, or to hash their holes.
+    private func needsNoCopies(of originals: [Volume], for format: ExportFormat) -> Bool {
+        guard format == .qcow2, state.context.decides(by: .exportReadsRestingDisks) else { return false }
+        let use: DiskUse = DiskUse(state.machines, state.storage)
+        return originals.allSatisfy { use.writer(of: $0.id) == nil && !state.storage.canClone($0.id, state.surroundings) }
+    }
+
+    private func addCopies(of originals: [Volume], as disks: [ExportedDisk], to plan: inout Plan) throws(Refused) -> [ExportedDisk] {
         var copies: [ExportedDisk] = []
-        for (disk, original) in zip(request.disks, originals) {
+        for (disk, original) in zip(disks, originals) {
             let home = try state.storage.existing(RepositoryReference.numbered(original.repository))
             var copy = try nextVolume(of: plan, in: home, format: nil, device: disk.device)
             copy.size = original.size
             plan.volumes.append(PlannedVolume(volume: copy, origin: .copy(of: .numbered(original.id), size: original.size)))
             copies.append(ExportedDisk(device: disk.device, volume: copy.id))
         }
-        var hardware = ExportedHardware(
-            name: machine.name, size: machine.requirements.size, addresses: machine.requirements.interfaces.map { $0.address ?? 0 },
-            isUEFI: request.isUEFI)
-        hardware.guest = request.guest
-        for disks in request.format == .ova ? [copies] : copies.map({ [$0] }) {
-            var file = try nextVolume(
-                of: plan, in: repository, format: request.format, device: request.format == .ova ? nil : disks[0].device)
-            (file.owner, file.group) = (owners.owner, owners.group)
-            plan.volumes.append(
-                PlannedVolume(volume: file, origin: .exported(ExportRecipe(request.format, disks: disks, hardware: hardware))))
-        }
-        return plan
+        return copies
     }
 
     private func originals(_ disks: [ExportedDisk], of machine: VirtualMachine) throws(Refused) -> [Volume] {

@@ -22,7 +22,7 @@ extension PoolStorage {
                 startedAt: context.time, state: .waiting, cause: .empty, changedAt: context.index))
         var job = StorageJob(id: context.newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
         if kind == .export {
-            job.clones = steps.filter { $0.source != nil }.compactMap(\.volume)
+            job.clones = steps.compactMap { step -> VolumeID? in if case .make(let copy, .copy) = step { copy } else { nil } }
         } else if needsOneMoment(steps, pool) {
             job.clones = copiesOfWrittenDisks(among: steps, pool).compactMap(\.volume)
         }
@@ -44,7 +44,7 @@ extension PoolStorage {
         steps.filter { $0.source.flatMap(DiskUse(pool.machines, self).writer) != nil }
     }
 
-    private func canClone(_ original: VolumeID, _ pool: StorageSurroundings) -> Bool {
+    func canClone(_ original: VolumeID, _ pool: StorageSurroundings) -> Bool {
         let repository = volumes[original].flatMap { repositories[$0.repository] }
         return repository.flatMap { RepositoryRoom(self, pool.servers).space(of: $0) }?.canClone == true
     }

@@ -53,6 +53,7 @@ extension StorageJobSubject {
     var source: VolumeID? {
         switch self {
         case .make(_, .copy(.numbered(let source), _)), .make(_, .imported(.numbered(let source), _)): source
+        case .make(_, .exported(let recipe)): recipe.readsOriginal ? recipe.disks.first?.volume : nil
         case .restoreMemory(let source): source
         case .move(let step): step.source
         case .make, .prepare, .takeOver, .emptyBin, .resize, .delete: nil
