@@ -42,7 +42,7 @@ swift format lint --strict --parallel -r Sources Tests Package.swift || status=1
 Tests/System/Lint/lint.py || status=1
 exit $status"""
 # These suites run the program.
-NEED_PROGRAM = ["browser", "releases", "witness", "reference", "EndToEndTests"]
+NEED_PROGRAM = ["browser", "releases", "witness", "reference", "EndToEndTests", "VolumeStorageTests"]
 
 
 class Report:

@@ -10,7 +10,7 @@ import SystemBasics
 struct TinyCeph: Sendable {
     static let shared = Task { try await StorageThreads().run { (_) throws(StorageStop) in try TinyCeph.start() } }
     /// The cluster starts with these pools, because each start of `ceph` is slow.
-    private static let sparePools = Mutex<[String]>((1...16).map { "spare\($0)" })
+    private static let sparePools = Mutex<[String]>((1...24).map { "spare\($0)" })
 
     let folder: String
     let monitor: String
@@ -51,6 +51,10 @@ struct TinyCeph: Sendable {
 
 /// A new pool in the tiny cluster.
 final class CephFixture: EngineFixture, Sendable {
+    /// The client of Ceph: the variable OVM, or else the debug program.
+    static let program =
+        ProcessInfo.processInfo.environment["OVM"] ?? URL(filePath: #filePath).deletingLastPathComponent().path + "/../../.build/debug/ovm"
+
     let place: RepositoryPlace
     let source: StorageSource
     private let cluster: TinyCeph
@@ -58,6 +62,7 @@ final class CephFixture: EngineFixture, Sendable {
     private let drivers = Mutex<[any StorageDriver]>([])
 
     init() async throws {
+        guard exists(Self.program) else { throw StorageStop.other("\(Self.program) is missing. Run `make build`, or set OVM.") }
         let cluster = try await TinyCeph.shared.value
         let pool = try await StorageThreads().run { (_) throws(StorageStop) -> String in try cluster.emptyPool() }
         folder = try TemporaryFolder()
@@ -77,11 +82,11 @@ final class CephFixture: EngineFixture, Sendable {
 
     /// The agents of one server share their devices.
     func storage(
-        pool: UInt64, on server: ServerID, programs: String = "/usr/bin", _ change: (inout VolumeStorageSettings) -> Void = { _ in }
+        pool: UInt64, on server: ServerID, client: String = CephFixture.program, _ change: (inout VolumeStorageSettings) -> Void = { _ in }
     ) -> VolumeStorage {
         var settings = VolumeStorageSettings()
         settings.server = server
-        settings.cephPrograms = programs
+        settings.cephClient = client
         settings.simulatesCephDevices = true
         settings.runFolder = "\(folder.path)/run\(server.number)"
         settings.devices = "\(folder.path)/dev\(server.number)"
@@ -92,19 +97,49 @@ final class CephFixture: EngineFixture, Sendable {
         return storage
     }
 
-    /// A folder with Ceph's programs, which are killed before a command with this word.
-    func programs(dyingAt word: String) throws -> String {
-        let path = "\(folder.path)/\(word)"
-        _ = try OpenFolder.local(path)
-        for name in ["rbd", "rados", "ceph"] {
-            let script = """
-                #!/bin/sh
-                case " $* " in *" \(word) "*) touch \(path)/killed; kill -9 $$;; esac
-                exec /usr/bin/\(name) "$@"
-                """
-            write(script, to: "\(path)/\(name)")
-            chmod("\(path)/\(name)", 0o755)
-        }
+    /// A client that stands between the agent and the real one. It adds each request to the file `PATH.requests`.
+    ///
+    /// - Parameter answer: an expression of Python, with the code and the bytes for a `request`. `forward()` asks the real client.
+    func client(answering answer: String) -> String {
+        script(
+            """
+            #!/usr/bin/python3
+            import os, signal, socket, struct, subprocess, sys
+            agent = socket.socket(fileno=0)
+            real, other = socket.socketpair()
+            subprocess.Popen(["\(Self.program)", sys.argv[1]], stdin=other)
+            other.close()
+            def receive(end):
+                code, count = struct.unpack("=iI", end.recv(8, socket.MSG_WAITALL))
+                return code, end.recv(count, socket.MSG_WAITALL) if count else b""
+            def send(end, code, data):
+                end.sendall(struct.pack("=iI", code, len(data)) + data)
+            def forward():
+                send(real, 0, request)
+                return receive(real)
+            def mark():
+                with open(sys.argv[0] + ".marked", "w") as file:
+                    file.write(str(os.getpid()))
+            while True:
+                request = receive(agent)[1]
+                with open(sys.argv[0] + ".requests", "ab") as file:
+                    file.write(request.split(b'"')[1] + b" ")
+                send(agent, *(\(answer)))
+            """)
+    }
+
+    /// A client that is killed before a request with this word. It leaves the file `PATH.marked`.
+    func client(dyingAt word: String) -> String {
+        client(answering: "mark() or os.kill(os.getpid(), 9) if b'\(word)' in request else forward()")
+    }
+
+    /// The real client. Each start adds its process to the file `PATH.processes`.
+    func countedClient() -> String { script("#!/bin/sh\necho $$ >> \"$0.processes\"\nexec \(Self.program) \"$@\"\n") }
+
+    private func script(_ text: String) -> String {
+        let path = "\(folder.path)/client-\(UInt32.random(in: .min ... .max))"
+        write(text, to: path)
+        chmod(path, 0o755)
         return path
     }
 

@@ -53,18 +53,16 @@ struct CephTests {
         "a cluster that cannot encrypt works, and is reported as unencrypted",
         arguments: [
             // Its OSD has only version 1.
-            ("ceph", #"/usr/bin/ceph "$@" | sed '/"osds"/s/"v2"/"v1"/g'"#, false),
+            (#"(0, forward()[1].replace(b'"v2"', b'"v1"')) if b"osd dump" in request else forward()"#, false),
             // A firewall closes the port of version 2.
-            ("rados", #"grep -q 'v2:' "$2" && exit 110; exec /usr/bin/rados "$@""#, false),
+            (#"(110, b"") if b"[v2:" in request else forward()"#, false),
             // It allows only the mode `crc`.
-            ("rados", #"case "$*" in *--ms-client-mode*) exit 110; esac; exec /usr/bin/rados "$@""#, true),
+            (#"(110, b"") if b'"secure"' in request else forward()"#, true),
         ])
-    func worksUnencrypted(program: String, script: String, isVersion2: Bool) async throws {
+    func worksUnencrypted(answer: String, isVersion2: Bool) async throws {
         let fixture = try await CephFixture()
-        let programs = try fixture.programs(dyingAt: "nothing")
-        write("#!/bin/sh\n\(script)\n", to: "\(programs)/\(program)")
-        chmod("\(programs)/\(program)", 0o755)
-        let storage = fixture.storage(pool: 4, on: ServerID(1), programs: programs)
+        defer { withExtendedLifetime(fixture) {} }
+        let storage = fixture.storage(pool: 4, on: ServerID(1), client: fixture.client(answering: answer))
         let connection = CephConnection(location: fixture.place.location, storage.settings)
         connection.remember(fixture.source)
 
@@ -211,35 +209,22 @@ struct CephTests {
     func needsNoMonitor() async throws {
         let world = try await World()
         defer { withExtendedLifetime(world) {} }
-        let restarted = world.fixture.storage(pool: 4, on: ServerID(1), programs: "/nonexistent")
+        let restarted = world.fixture.storage(pool: 4, on: ServerID(1), client: "/nonexistent")
 
         #expect(try restarted.engine(for: world.fixture.place).look()?.identity == world.fixture.place.identity)
-    }
-
-    @Test("Ceph's programs cannot read the files of root")
-    func runsWithoutRoot() async throws {
-        let fixture = try await CephFixture()
-        defer { withExtendedLifetime(fixture) {} }
-        let engine = try #require(fixture.storage(pool: 4).engine(for: fixture.place) as? CephEngine)
-        let client = try engine.connection.client()
-
-        for name in ["passwd", "shadow"] { _ = client.run(.rados, ["--pool", fixture.source.path, "put", name, "/etc/\(name)"]) }
-
-        let isCopied = try ["passwd", "shadow"].map { try !client.object($0).content().isEmpty }
-        #expect(isCopied == [true, false])
     }
 
     @Test("the next agent bars the former writer, at whichever change a start was killed")
     func barsAfterKill() async throws {
         let world = try await World()
         defer { withExtendedLifetime(world) {} }
-        for step in ["blocklist", "rmomapkey", "setomapval"] {
+        for step in ["blocklist", "removeKey", "setKey"] {
             let old = try await world.activate(on: world.first, for: .start)
             try send(1, to: old)
-            let programs = try world.fixture.programs(dyingAt: step)
-            let dying = world.fixture.storage(pool: 4, on: ServerID(2), programs: programs)
+            let client = world.fixture.client(dyingAt: step)
+            let dying = world.fixture.storage(pool: 4, on: ServerID(2), client: client)
             await #expect(throws: (any Error).self) { try await dying.activate(world.web, for: .start) }
-            #expect(exists("\(programs)/killed"))
+            #expect(exists("\(client).marked"))
 
             let new = try await world.activate(on: world.second, for: .start)
             try send(2, to: new)
@@ -343,26 +328,6 @@ struct CephTests {
         #expect(offer.content == .thisPool)
         #expect(files.count == 1)
         #expect(files.first?.changed == nil)
-    }
-
-    @Test("a table is read with its empty values and its repeated lines")
-    func readsTable() throws {
-        let dump = """
-            e
-            value (0 bytes) :
-
-            k
-            value (66 bytes) :
-            00000000  61 61 61 61 61 61 61 61  61 61 61 61 61 61 61 61  |aaaaaaaaaaaaaaaa|
-            *
-            00000040  62 63                                             |bc|
-            00000042
-            """
-
-        let table = try CephObject.table(in: Array(dump.utf8)).mapValues { String(decoding: $0, as: UTF8.self) }
-
-        let long = String(repeating: "a", count: 64) + "bc"
-        #expect(table == ["e": "", "k": long])
     }
 
     @Test("no address that means a whole server is blocklisted")

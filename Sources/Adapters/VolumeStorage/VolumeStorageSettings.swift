@@ -48,8 +48,10 @@ package struct VolumeStorageSettings: Sendable {
     package var dmsetup: String?
     /// Nil if the hypervisor is simulated.
     package var diskHolds: (any DiskHoldPort)?
-    /// The folder with `rbd`, `rados` and `ceph`.
-    package var cephPrograms = "/usr/bin"
+    /// The program for `CephProgram`. The link leads to this very program, also after an update has replaced its file.
+    var cephClient: String = "/proc/\(getpid())/exe"
+    /// A client process of Ceph ends after this time without a call.
+    var cephIdleSeconds: Int = 10
     /// Whether FUSE stands in for the kernel's RBD devices.
     package var simulatesCephDevices = false
     package var thinDelta = "/usr/sbin/thin_delta"

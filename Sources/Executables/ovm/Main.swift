@@ -1,6 +1,7 @@
 import ArgumentParser
 import CCommit
 import OpenSSLTransport
+import VolumeStorage
 
 /// The `ovm` program: agent, pool commands and client.
 @main
@@ -28,6 +29,8 @@ struct OVM: AsyncParsableCommand {
 
     /// Runs the program. Wrong usage ends with status 2, as in shells.
     static func main() async {
+        // Only the agent runs this command, so the parser and the help do not know it.
+        if Array(CommandLine.arguments.dropFirst()) == [CephProgram.name] { CephProgram.run() }
         OpenSSLLibrary.disableCleanupAtExit()
         await runAsProgram()
     }

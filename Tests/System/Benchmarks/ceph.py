@@ -6,7 +6,7 @@ usage: ceph.py OVM [--mebibytes 1024] [--json FILE]
 The disk has 10 GiB. --mebibytes of it have data, which Ceph keeps in memory. The OSD counts the bytes that a backup reads. The hosts are
 simulated, so each attachment starts a FUSE export, which takes longer than the kernel. Needs root.
 """
-import argparse, contextlib, glob, json, os, random, shutil, signal, statistics, subprocess, sys, tempfile
+import argparse, contextlib, glob, json, os, random, shutil, signal, statistics, subprocess, sys, tempfile, time
 
 import bench, ratios, storage
 from backup import PIECE
@@ -14,6 +14,8 @@ from ratios import bounded as row
 from storage import MEBIBYTE, run
 
 MONITOR = "127.0.0.1:9789"
+# An agent ends its client of Ceph after 10 s without a call.
+PAUSE = 11
 
 
 def sent_mebibytes():
@@ -49,8 +51,13 @@ def measure(pool, folder, mebibytes):
     for turn in range(5):
         own.append(storage.seconds(lambda: ovm("vm", "create", f"clone{turn}", "--template", "origin")))
         other.append(storage.seconds(lambda: run("rbd", "clone", "--rbd-default-clone-format", "2", f"{image}@bench", f"vms/other{turn}")))
+    first = []
+    for turn in range(3):
+        time.sleep(PAUSE)
+        first.append(storage.seconds(lambda: ovm("vm", "create", f"first{turn}", "--template", "origin")))
     return [
         row("Ceph: disk from a template of 10 GiB", "s", statistics.median(own), "rbd clone", statistics.median(other), most=2),
+        row("Ceph: the same after a pause", "s", statistics.median(first), "rbd clone", statistics.median(other), most=2),
         row("Ceph: daily backup, 1 % changed: read", "MiB", read, "the disk's data", mebibytes, most=0.05)]
 
 

@@ -4,7 +4,7 @@ import PoolModel
 import SystemBasics
 import Synchronization
 
-/// This server's cache for one pool of Ceph, so that periodic work rarely starts one of Ceph's programs.
+/// This server's cache for one pool of Ceph, so that periodic work rarely starts a client process.
 final class CephConnection: Sendable {
     private struct Memory {
         var source: StorageSource?
@@ -47,8 +47,6 @@ final class CephConnection: Sendable {
 
     static func fileName(of location: String) -> String { "ceph-" + location.split(separator: "/").joined(separator: "-") }
 
-    private var fileName: String { Self.fileName(of: location) + ".conf" }
-
     func remember(_ source: StorageSource) {
         memory.withLock { memory in
             guard memory.source != source else { return }
@@ -79,7 +77,7 @@ final class CephConnection: Sendable {
         if let client = known.client { return client }
         guard let source = known.source else { throw ConnectionFailure(fault: .notFound) }
         if !settings.simulatesCephDevices { try KernelCephDevices.requireModule(settings) }
-        let client = try CephClient(source, version2Monitors: known.version2Monitors ?? [], name: fileName, settings)
+        let client = CephClient(try CephLogin(source, version2Monitors: known.version2Monitors ?? []), settings)
         memory.withLock { $0.client = $0.source == source && $0.version2Monitors == known.version2Monitors ? client : nil }
         return client
     }
@@ -99,7 +97,7 @@ final class CephConnection: Sendable {
 
     /// Takes half a minute if the cluster refuses to encrypt.
     func probeEncryption() throws(StorageStop) {
-        guard let isSecure = CephEncryption.isSecure(try client()) else { return }
+        guard let isSecure = CephEncryption.isSecure(try client(), settings) else { return }
         memory.withLock { memory in
             memory.isSecure = isSecure
             memory.nextProbe = WorkWatch.now() + Self.encryptionPause
@@ -115,7 +113,7 @@ final class CephConnection: Sendable {
         } catch { return nil }
     }
 
-    /// Waits for the monitors only with a new login or after a failure. A slow program must not look like storage that hangs.
+    /// Waits for the monitors only with a new login or after a failure. A slow answer must not look like storage that hangs.
     func check() throws(ConnectionFailure) {
         let known = memory.withLock { $0 }
         if let since = known.waitingSince, WorkWatch.now() - since >= settings.silenceTime { throw ConnectionFailure(fault: .unreachable) }
@@ -241,6 +239,7 @@ final class CephConnection: Sendable {
         let names = try attachments.list().map(\.name).filter { $0 != SlotVolume.name }
         for name in names + [SlotVolume.name] { try attachments.detach(name, isRequired: true) }
         memory.withLock { $0 = Memory() }
-        unlink("\(settings.runFolder)/\(fileName)")
+        // Release 0.1.0 kept the key there.
+        unlink("\(settings.runFolder)/\(Self.fileName(of: location)).conf")
     }
 }

@@ -56,17 +56,16 @@ final class CephDriver: StorageDriver {
 
     func trial(of source: StorageSource, at folder: String?) throws(ConnectionFailure) -> StorageOffer {
         if !settings.simulatesCephDevices { try KernelCephDevices.requireModule(settings) }
-        let client = try CephClient(temporaryFor: source, settings)
-        defer { unlink(client.file) }
+        let client = CephClient(try CephLogin(source), settings)
         let kernel: KernelCephDevices = KernelCephDevices(location: "", system: settings.system)
         if client.login.hasAES256Key, !settings.simulatesCephDevices, !kernel.knowsKey(of: client.login) {
             throw ConnectionFailure(fault: .keyType, detail: "Linux")
         }
-        let marker = client.object(CephMarker.name).run("get", ["-"], within: Self.trialTime)
+        let marker = client.object(CephMarker.name).ask(.read, within: Self.trialTime)
         try requireKnownKey(of: client, after: marker)
         try marker.requireConnection(allowing: ENOENT)
         // The deletion of a missing object needs the right to write, and changes nothing.
-        try client.object("ovm.absent").run("rm", within: Self.trialTime).requireConnection(allowing: ENOENT)
+        try client.object("ovm.absent").ask(.delete, within: Self.trialTime).requireConnection(allowing: ENOENT)
         let cluster = try describe(client)
         guard let found = cluster.pools.first(where: { $0.pool_name == source.path }) else { throw ConnectionFailure(fault: .notFound) }
         guard found.type == 1 else { throw ConnectionFailure(fault: .unsuitable, detail: "the pool uses erasure coding") }
@@ -76,25 +75,24 @@ final class CephDriver: StorageDriver {
             if offer.content == .otherPool { offer.detail = owner }
         }
         if found.min_size < 2 { offer.caveats.append(.oneCopy) }
-        if try CephSpace.askTotals(client) == nil { offer.caveats.append(.unknownSpace) }
+        if try !CephSpace.isReported(client) { offer.caveats.append(.unknownSpace) }
         return offer
     }
 
     func scan(_ source: StorageSource) throws(ConnectionFailure) -> [StorageOffer] {
-        let client = try CephClient(temporaryFor: source, settings)
-        defer { unlink(client.file) }
+        let client = CephClient(try CephLogin(source), settings)
         let usable = try describe(client).pools.filter { $0.type == 1 && CephLogin.isWord($0.pool_name) }
         return usable.map { StorageOffer(address: StorageSource(kind: .ceph, hosts: source.hosts, path: $0.pool_name).description) }
     }
 
-    /// A program that knows the type of a wrong key reports EACCES.
+    /// A library that knows the type of a wrong key reports EACCES.
     private func requireKnownKey(of client: CephClient, after answer: CephAnswer) throws(ConnectionFailure) {
         guard client.login.hasAES256Key, answer.code == EINVAL || answer.code == EIO else { return }
         throw ConnectionFailure(fault: .keyType, detail: "ceph-common")
     }
 
     private func describe(_ client: CephClient) throws(ConnectionFailure) -> Cluster {
-        let answer = client.run(.ceph, ["osd", "dump", "--format", "json"], within: .seconds(60))
+        let answer = client.map(of: "osd", within: .seconds(60))
         try requireKnownKey(of: client, after: answer)
         try answer.requireConnection()
         guard let cluster = SmallDocument.decode(Cluster.self, answer.json), CephLogin.isWord(cluster.fsid) else {

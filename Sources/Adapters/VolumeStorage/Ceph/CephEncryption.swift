@@ -40,38 +40,35 @@ struct CephEncryption {
     ///
     /// - Throws: only if the cluster does not answer.
     func version2Monitors() throws(ConnectionFailure) -> [String] {
-        guard !(try CephLogin(source).isVersion2) else { return [] }
-        // One start of `ceph` takes both commands, because it is slow.
-        let answer: CephAnswer = try withClient(monitors: []) {
-            $0.run(.ceph, ["--format", "json"], input: Array("mon dump\nosd dump\n".utf8))
-        }
-        guard answer.code != ETIMEDOUT else { throw ConnectionFailure(fault: .unreachable) }
-        let maps: [[UInt8]] = answer.json.split(separator: UInt8(ascii: "\n")).map { Array($0) }
-        guard maps.count == 2, let monitors = SmallDocument.decode(MonitorMap.self, maps[0])?.mons,
-            let osds = SmallDocument.decode(OSDMap.self, maps[1])?.osds,
+        let client: CephClient = CephClient(try CephLogin(source), settings)
+        guard !client.login.isVersion2 else { return [] }
+        guard let monitors = try Self.map(of: "mon", as: MonitorMap.self, client)?.mons,
+            let osds = try Self.map(of: "osd", as: OSDMap.self, client)?.osds,
             (monitors + osds).allSatisfy({ $0.public_addrs.addrvec.isEmpty || $0.version2 != nil })
         else { return [] }
         let addresses: [String] = Array(
             monitors.compactMap(\.version2).filter { CephLogin.isWord($0, with: ".:[]") }.prefix(Self.mostMonitors))
         guard !addresses.isEmpty else { return [] }
-        return try withClient(monitors: addresses) { Self.answers($0, []) } ? addresses : []
+        return Self.answers(CephClient(try CephLogin(source, version2Monitors: addresses), settings)) ? addresses : []
+    }
+
+    private static func map<Map: Decodable>(of daemon: String, as type: Map.Type, _ client: CephClient) throws(ConnectionFailure) -> Map? {
+        let answer: CephAnswer = client.map(of: daemon)
+        guard answer.code != ETIMEDOUT else { throw ConnectionFailure(fault: .unreachable) }
+        return SmallDocument.decode(type, answer.json)
     }
 
     /// Whether the cluster takes the mode `secure` from this client. Nil if it does not answer in any mode.
-    static func isSecure(_ client: CephClient) -> Bool? {
+    static func isSecure(_ client: CephClient, _ settings: VolumeStorageSettings) -> Bool? {
         guard client.login.isVersion2 else { return false }
-        if answers(client, ["--ms-client-mode", "secure", "--ms-mon-client-mode", "secure"]) { return true }
-        return answers(client, []) ? false : nil
+        var strict: CephLogin = client.login
+        strict.demandsEncryption = true
+        if answers(CephClient(strict, settings)) { return true }
+        return answers(client) ? false : nil
     }
 
     /// The question passes a monitor and an OSD.
-    private static func answers(_ client: CephClient, _ options: [String]) -> Bool {
-        [0, ENOENT].contains(client.object(CephMarker.name).run("stat", options, within: probeTime).code)
-    }
-
-    private func withClient<Result>(monitors: [String], _ work: (CephClient) -> Result) throws(ConnectionFailure) -> Result {
-        let client: CephClient = try CephClient(temporaryFor: source, version2Monitors: monitors, settings)
-        defer { unlink(client.file) }
-        return work(client)
+    private static func answers(_ client: CephClient) -> Bool {
+        [0, ENOENT].contains(client.object(CephMarker.name).ask(.read, within: probeTime).code)
     }
 }

@@ -23,7 +23,7 @@ struct CephEngine: StorageEngine {
 
     // MARK: The repository
 
-    /// The path of the slots, if their mark names this repository and this pool. A success starts none of Ceph's programs.
+    /// The path of the slots, if their mark names this repository and this pool. A success does not ask the monitors.
     private func ownSlots() throws(StorageStop) -> String? {
         try connection.slots(marked: SlotVolume.mark(repository: place.identity, pool: owner))
     }

@@ -3,8 +3,8 @@ import PoolModel
 
 /// The RBD images of one pool. A snapshot has the name `IMAGE@SNAPSHOT`.
 struct CephImages {
-    struct Image: Decodable, Sendable {
-        struct Parent: Decodable, Sendable {
+    struct Image: Codable, Sendable {
+        struct Parent: Codable, Sendable {
             let pool: String
             let id: String
         }
@@ -15,47 +15,40 @@ struct CephImages {
         let parent: Parent?
     }
 
-    struct Row: Decodable {
+    struct Row: Codable {
         let image: String
         let id: String?
         let snapshot: String?
         let size: Int64
     }
 
-    private struct Named: Decodable { let name: String }
-
-    private struct Usage: Decodable {
-        struct Part: Decodable { let used_size: Int64 }
-        let images: [Part]
-    }
-
-    private struct Extent: Decodable {
+    struct Extent: Codable {
         let offset: Int64
         let length: Int64
     }
 
-    /// No `exclusive-lock`: Ceph would blocklist a holder that is silent for 30 s, and its guest would get I/O errors.
-    static let features = "layering,deep-flatten"
     static let sizes: Range<Int64> = 0..<(1 << 56)
 
     let client: CephClient
 
     func path(_ name: String) -> String { "\(client.login.pool)/\(name)" }
 
-    private func query(_ arguments: [String]) -> CephAnswer { client.run(.rbd, arguments + ["--format", "json"]) }
+    private func ask(_ name: String, _ call: CephRequest.ImageCall, within time: Duration = CephClient.usualTime) -> CephAnswer {
+        client.ask(.image(name: name, call: call), within: time)
+    }
 
-    func names() throws(StorageStop) -> [String] { try query(["ls", client.login.pool]).decode([String].self, to: "list its images") }
+    func names() throws(StorageStop) -> [String] { try client.ask(.names).decode([String].self, to: "list its images") }
 
     /// All images and snapshots. Ceph opens each image for this.
-    func rows() throws(StorageStop) -> [Row] {
-        let answer = query(["ls", "--long", client.login.pool])
-        // An image that is deleted meanwhile gives an error, but the list is complete.
-        if answer.code == ENOENT, let rows = SmallDocument.decode([Row].self, answer.output) { return rows }
-        return try answer.decode([Row].self, to: "list its images")
+    func rows() throws(StorageStop) -> [Row] { try client.ask(.rows).decode([Row].self, to: "list its images") }
+
+    /// The addresses of the clients that have the image open. The newest one is the last.
+    func watchers(of name: String) throws(StorageStop) -> [String] {
+        try ask(name, .watchers).decode([String].self, to: "list the users of \(path(name))")
     }
 
     func find(_ name: String) throws(StorageStop) -> Image? {
-        let answer = query(["info", path(name)])
+        let answer = ask(name, .describe)
         if answer.code == ENOENT { return nil }
         let image = try answer.decode(Image.self, to: "open \(path(name))")
         guard Self.sizes.contains(image.size), CephLogin.isWord(image.id) else { throw CephAnswer.unreadable }
@@ -75,49 +68,46 @@ struct CephImages {
         var next = image.parent
         while let parent = next, count < 16 {
             count += 1
-            next = try query(["info", "--pool", parent.pool, "--image-id", parent.id]).decode(Image.self, to: "open a parent image").parent
+            next = try client.ask(.ancestor(pool: parent.pool, id: parent.id)).decode(Image.self, to: "open a parent image").parent
         }
         return count
     }
 
     func allocatedBytes(of name: String) throws(StorageStop) -> Int64 {
-        let answer = client.run(.rbd, ["du", path(name), "--format", "json"], within: CephClient.longTime)
-        return try answer.decode(Usage.self, to: "measure \(path(name))").images.map(\.used_size).max() ?? 0
+        try ask(name, .allocatedBytes, within: CephClient.longTime).decode([Int64].self, to: "measure \(path(name))").first ?? 0
     }
 
     func create(_ name: String, bytes: Int64, allowing harmless: Int32 = 0) throws(StorageStop) {
-        let answer = client.run(.rbd, ["create", "--size", "\(bytes)B", "--image-feature", Self.features, path(name)])
-        try answer.require(to: "create \(path(name))", allowing: harmless)
+        try ask(name, .create(bytes: UInt64(clamping: bytes))).require(to: "create \(path(name))", allowing: harmless)
     }
 
     func clone(_ snapshot: String, as name: String) throws(StorageStop) {
-        try client.run(.rbd, ["clone", "--image-feature", Self.features, path(snapshot), path(name)]).require(to: "clone \(path(snapshot))")
+        try ask(snapshot, .clone(name: name)).require(to: "clone \(path(snapshot))")
     }
 
     /// An image without a parent stays as it is. Another call continues an interrupted one.
     func flatten(_ name: String, within time: Duration) throws(StorageStop) {
-        try client.run(.rbd, ["flatten", "--no-progress", path(name)], within: time).require(to: "flatten \(path(name))", allowing: EINVAL)
+        try ask(name, .flatten, within: time).require(to: "flatten \(path(name))")
     }
 
     /// Ceph refuses a smaller size.
     func grow(_ name: String, to bytes: Int64) throws(StorageStop) {
-        try client.run(.rbd, ["resize", "--no-progress", "--size", "\(bytes)B", path(name)]).require(to: "enlarge \(path(name))")
+        try ask(name, .grow(bytes: UInt64(clamping: bytes))).require(to: "enlarge \(path(name))")
     }
 
     /// Ceph never replaces an image.
     func rename(_ name: String, to other: String) throws(StorageStop) {
-        try client.run(.rbd, ["rename", path(name), path(other)]).require(to: "rename \(path(name)) to \(other)")
+        try ask(name, .rename(name: other)).require(to: "rename \(path(name)) to \(other)")
     }
 
     /// Deletes an image with its snapshots. Ceph hides a parent until its last clone goes.
     ///
     /// - Returns: false if a server still has a device for it.
     func remove(_ name: String) throws(StorageStop) -> Bool {
-        let arguments = ["rm", "--no-progress", path(name)]
-        var answer = client.run(.rbd, arguments, within: CephClient.longTime)
+        var answer = ask(name, .remove, within: CephClient.longTime)
         if answer.code == ENOTEMPTY {
-            try client.run(.rbd, ["snap", "purge", "--no-progress", path(name)]).require(to: "delete the snapshots of \(path(name))")
-            answer = client.run(.rbd, arguments, within: CephClient.longTime)
+            for snapshot in try snapshots(of: name) { try removeSnapshot("\(name)@\(snapshot)") }
+            answer = ask(name, .remove, within: CephClient.longTime)
         }
         if answer.code == EBUSY { return false }
         try answer.require(to: "delete \(path(name))", allowing: ENOENT)
@@ -127,29 +117,24 @@ struct CephImages {
     // MARK: Snapshots
 
     func snapshots(of name: String) throws(StorageStop) -> [String] {
-        try query(["snap", "ls", path(name)]).decode([Named].self, to: "list the snapshots of \(path(name))").map(\.name)
+        try ask(name, .snapshots).decode([String].self, to: "list the snapshots of \(path(name))")
     }
 
     func takeSnapshot(_ snapshot: String) throws(StorageStop) {
-        // The guest is suspended already, and must not wait for the idle device of a lost server.
-        let answer = client.run(.rbd, ["snap", "create", "--no-progress", "--skip-quiesce", path(snapshot)])
-        try answer.require(to: "take the snapshot \(path(snapshot))")
+        try ask(snapshot, .takeSnapshot).require(to: "take the snapshot \(path(snapshot))")
     }
 
     func renameSnapshot(_ snapshot: String, to other: String) throws(StorageStop) {
-        try client.run(.rbd, ["snap", "rename", path(snapshot), path(other)]).require(to: "rename \(path(snapshot))")
+        try ask(snapshot, .renameSnapshot(name: other)).require(to: "rename \(path(snapshot))")
     }
 
     func removeSnapshot(_ snapshot: String) throws(StorageStop) {
-        try client.run(.rbd, ["snap", "rm", "--no-progress", path(snapshot)]).require(to: "delete \(path(snapshot))", allowing: ENOENT)
+        try ask(snapshot, .removeSnapshot).require(to: "delete \(path(snapshot))", allowing: ENOENT)
     }
 
     /// The pieces that were written or discarded since `base`. Without a base, those that have data, also in an ancestor.
     func changes(in snapshot: String, since base: String?, bytes: Int64, _ stop: StopSign) throws(StorageStop) -> PieceSet {
-        // `--whole-object` is much faster, but users report wrong backups with it.
-        var arguments = ["diff", "--format", "json", path(snapshot)]
-        if let base { arguments += ["--from-snap", base] }
-        let answer = client.run(.rbd, arguments, within: CephClient.longTime, stop: stop)
+        let answer = client.ask(.image(name: snapshot, call: .changes(base: base)), within: CephClient.longTime, stop: stop)
         try stop.check()
         var pieces = PieceSet(bytes: bytes)
         for extent in try answer.decode([Extent].self, to: "compare \(path(snapshot))") {

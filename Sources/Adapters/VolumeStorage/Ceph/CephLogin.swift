@@ -2,7 +2,7 @@ import FoundationEssentials
 import Glibc
 import PoolModel
 
-/// The checked parts of a source, as Ceph's programs and the kernel take them.
+/// The checked parts of a source, as Ceph's libraries and the kernel take them.
 struct CephLogin: Sendable {
     /// A daemon takes the first mode of the client's list that it allows. So a cluster that does not encrypt still works.
     static let kernelEncryption: String = "ms_mode=prefer-secure"
@@ -14,6 +14,8 @@ struct CephLogin: Sendable {
     private let monitors: [String]
     /// Version 2 of Ceph's protocol has its own ports, usually 3300. Only that version can encrypt.
     let isVersion2: Bool
+    /// Whether the libraries take only the mode `secure`.
+    var demandsEncryption: Bool = false
 
     /// - Parameter version2Monitors: unless empty, they replace the monitors of the source.
     init(_ source: StorageSource, version2Monitors: [String] = []) throws(ConnectionFailure) {
@@ -42,24 +44,15 @@ struct CephLogin: Sendable {
         return text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || signs.contains($0)) }
     }
 
-    /// The content of a ceph.conf. It has the key.
-    var configuration: String {
+    /// The settings of Ceph's libraries. They have the key.
+    var options: [String: String] {
         let addresses = monitors.map { "[v\(isVersion2 ? 2 : 1):\($0)]" }
-        return """
-            [global]
-            mon_host = \(addresses.joined(separator: ","))
-            key = \(key)
-            keyring = /dev/null
-            log_file =
-            admin_socket =
-            log_to_stderr = false
-            err_to_stderr = false
-            client_mount_timeout = 20
-            ms_client_mode = secure crc
-            rbd_default_clone_format = 2
-            rbd_move_parent_to_trash_on_remove = true
-
-            """
+        let modes: String = demandsEncryption ? "secure" : "secure crc"
+        return [
+            "mon_host": addresses.joined(separator: ","), "key": key, "keyring": "/dev/null", "log_file": "", "admin_socket": "",
+            "log_to_stderr": "false", "err_to_stderr": "false", "client_mount_timeout": "20", "ms_client_mode": modes,
+            "ms_mon_client_mode": modes, "rbd_default_clone_format": "2", "rbd_move_parent_to_trash_on_remove": "true",
+        ]
     }
 
     /// The monitors and the first options of a request to the kernel. It has the key.

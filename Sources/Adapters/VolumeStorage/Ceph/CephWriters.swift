@@ -10,8 +10,8 @@ struct CephWriters {
         let index: UInt64
     }
 
-    /// Ten years. Ceph's default ends after an hour.
-    private static let barredSeconds = "315360000"
+    /// Ten years. Ceph's default ends after an hour. The monitors take only a number with a point.
+    private static let barredSeconds = "315360000.0"
 
     private let record: CephObject
 
@@ -48,7 +48,8 @@ struct CephWriters {
     /// Puts writers on Ceph's blocklist.
     func bar(_ addresses: [String]) throws(StorageStop) {
         for address in addresses {
-            let answer = record.client.run(.ceph, ["osd", "blocklist", "add", address, Self.barredSeconds])
+            let entry: String = #""addr": "\#(address)", "expire": \#(Self.barredSeconds)"#
+            let answer: CephAnswer = record.client.ask(.command(json: #"{"prefix": "osd blocklist", "blocklistop": "add", \#(entry)}"#))
             try answer.require(to: "blocklist the disk's former writer \(address)")
         }
     }

@@ -3,15 +3,6 @@ import SystemBasics
 
 /// FUSE exports of `qemu-storage-daemon`, for simulated hosts and tests. They share one kernel, which may have no RBD.
 struct SimulatedCephDevices: CephDevices {
-    private struct Status: Decodable {
-        struct Watcher: Decodable {
-            let address: String
-            let client: Int64
-        }
-
-        let watchers: [Watcher]
-    }
-
     /// It has a mount point, a pid file and a record for each device.
     let folder: String
 
@@ -33,7 +24,10 @@ struct SimulatedCephDevices: CephDevices {
         let path = try records.make(token).path
         let words = name.split(separator: "@")
         let image = words.count == 2 ? "\(words[0]),snapshot=\(words[1]),read-only=on" : name
-        let login = "pool=\(client.login.pool),user=\(client.login.user),conf=\(client.file)"
+        let options: [String] = client.login.options.map { "\($0.key) = \($0.value)\n" }
+        try records.write(Array("[global]\n\(options.joined())".utf8), to: "\(token).conf")
+        defer { unlink("\(path).conf") }
+        let login = "pool=\(client.login.pool),user=\(client.login.user),conf=\(path).conf"
         let end = try run(
             "qemu-storage-daemon",
             [
@@ -44,12 +38,7 @@ struct SimulatedCephDevices: CephDevices {
             try records.remove(token)
             throw .other("The simulated host cannot attach \(name) (\(end.errors)). Install the packages qemu-block-extra and fuse3.")
         }
-        var address = ""
-        if CephLogin.isWord(name) {
-            let answer = client.run(.rbd, ["status", "--format", "json", client.images.path(name)])
-            let watchers = SmallDocument.decode(Status.self, answer.output)?.watchers ?? []
-            address = watchers.max { $0.client < $1.client }?.address ?? ""
-        }
+        let address: String = CephLogin.isWord(name) ? try client.images.watchers(of: name).last ?? "" : ""
         let device: CephDevice = CephDevice(name: name, image: id, address: address, path: path, prefersEncryption: client.login.isVersion2)
         try records.write(SmallDocument.encode(device), to: "\(token).json")
     }
