@@ -10,15 +10,16 @@ from fields import (
     FLAG, LIST, MAP, NUMBER, SET, TEXT, Field, ObjectList, firewall_rule, given, key_lines, one_line, with_short_addresses)
 from interfaces import Interfaces, addressing, arranged, bare, check_fit
 from lifecycle import PoolObject, Values, body, values
+from limits import LIMITS, check_limits, limits_body, present_limits
 from run import Thing
 from write_only import Secret
 
-# The pool moves an omitted limit with the size. So the state must tell it from a chosen one.
-LIMITS = [
+# The pool moves an omitted maximum with the size. So the state must tell it from a chosen one.
+MAXIMA = [
     Field("max_memory_mib", NUMBER, "maximumMemoryMiB", computed=False),
     Field("max_vcpus", NUMBER, "maximumVirtualCPUs", computed=False),
 ]
-HARDWARE = [*LIMITS, Field("firmware", TEXT, "firmware"), Field("cpu", TEXT, "cpu"), Field("os", TEXT, "os")]
+HARDWARE = [*MAXIMA, Field("firmware", TEXT, "firmware"), Field("cpu", TEXT, "cpu"), Field("os", TEXT, "os")]
 SETTINGS = [
     Field("name", TEXT, "name", required=True),
     Field("description", TEXT, "description", clean=one_line),
@@ -82,7 +83,7 @@ class Machine(PoolObject):
     FIELDS = [
         Field("id", optional=False),
         Field("number", NUMBER, optional=False),
-        *SETTINGS, *ORIGIN, *ACCESS, *CLOUD_INIT, *(secret.digest for secret in SECRETS), *OUTPUTS,
+        *SETTINGS, *LIMITS, *ORIGIN, *ACCESS, *CLOUD_INIT, *(secret.digest for secret in SECRETS), *OUTPUTS,
         Field("disks_mib", ["list", NUMBER]),
         Field("attached_disks", MAP),
         ObjectList(
@@ -92,7 +93,7 @@ class Machine(PoolObject):
         *OPTIONS,
     ]
     ESSENTIAL = {"template", "memory_mib", "disks_mib", "interfaces"}
-    AUXILIARY = {"description", "tags", "firewall", "attached_disks", *(field.name for field in CLOUD_INIT)}
+    AUXILIARY = {"description", "tags", "firewall", "attached_disks", *(field.name for field in CLOUD_INIT + LIMITS)}
 
     # The order of the interfaces after a change of this call.
     _macs: list[str] | None = None
@@ -125,7 +126,7 @@ class Machine(PoolObject):
         present = values(SETTINGS + ACCESS, document | document["requirements"]) | values(CLOUD_INIT, guest)
         for secret in SECRETS:
             present |= secret.described(state, guest.get(f"{secret.key}Bytes", 0))
-        return present | {
+        return present | present_limits(document) | {
             "id": document["uuid"],
             "number": document["id"],
             "description": document.get("description", ""),
@@ -285,6 +286,7 @@ class Machine(PoolObject):
     # Changing
 
     def creation(self, wanted: Values) -> Values:
+        check_limits(wanted)
         request = body(SETTINGS + ORIGIN + ACCESS, wanted)
         request["tags"] = [f"{key}={value}" for key, value in wanted.get("tags", {}).items()]
         if "disks_mib" in wanted:
@@ -356,8 +358,8 @@ class Machine(PoolObject):
             self._macs = Interfaces(self.api, machine).change(new["interfaces"])
         if "disks_mib" in new or "attached_disks" in new:
             self._change_disks(machine, new)
-        if request := body(SETTINGS, new):
-            self.api.write("PATCH", self.target(machine), request | (body(LIMITS, given(planned)) if is_off else {}))
+        if request := body(SETTINGS, new) | limits_body(new):
+            self.api.write("PATCH", self.target(machine), request | (body(MAXIMA, given(planned)) if is_off else {}))
         if request := body(CLOUD_INIT, new):
             self.api.write("PATCH", self.target(machine, "cloud-init"), request)
             if not is_off:

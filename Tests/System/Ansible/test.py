@@ -171,6 +171,34 @@ class ModuleTests(unittest.TestCase):
 
         self.assertEqual(len(show("written")["addresses"]), 2, "the IPv6 address stays")
 
+    def test_limits_change_while_the_machine_runs_and_an_omitted_one_stays(self):
+        first = vm("tame", memory="64M", networks=["inner"], cpu_cap=50, cpu_weight=64, disk_iops=500, disk_rate=40, nic_rate=100)
+        play(changes(first))
+        self.assertEqual(show("tame")["limits"], dict(cpuCap=50, cpuWeight=64, diskIOPS=500, diskMiBPerSecond=40, interfaceMbps=100))
+        ovm("vm start tame")
+        ovm("vm set tame --cpu-weight 32 --nic-rate 7")
+
+        play(
+            changes(vm("tame", memory="48M", cpu_cap=0, disk_iops=600, nic_rate=100)),
+            fails(vm("tame", disk_iops=5), "from 10 to"),
+            fails(vm("tame", cpu_cap=True), "whole number"),
+        )
+
+        machine = show("tame")
+        self.assertEqual(machine["limits"], dict(cpuWeight=32, diskIOPS=600, diskMiBPerSecond=40, interfaceMbps=100))
+        self.assertEqual((machine["status"], machine["requirements"]["memoryMiB"]), ("Running", 48))
+
+    def test_an_option_replaces_the_limit_of_a_vm_cfg(self):
+        text = 'name = "capped"\ntype = "hvm"\nmemory = 64\ncap = 50\ncpu_weight = 64\ndisk_iops = 500\n'
+
+        play(
+            changes(vm("capped", configuration=text, cpu_cap=80, disk_iops=0, disk_rate=40, nic_rate=100)),
+            stays(vm("capped", configuration=text, cpu_cap=80, disk_iops=0)),
+            fails(vm("capped", configuration=text, disk_iops=0), "in: cap."),
+        )
+
+        self.assertEqual(show("capped")["limits"], dict(cpuCap=80, cpuWeight=64, diskMiBPerSecond=40, interfaceMbps=100))
+
     def test_a_machine_gets_devices_and_the_features_of_its_server(self):
         ovm("device create card --pci alpha:03:00.0 --allow-root")
         ovm("device create dongle --usb alpha:1-2 --allow-root --group shop")

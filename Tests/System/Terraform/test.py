@@ -261,6 +261,31 @@ class Changes(Project):
         self.assertEqual(read("rule show lab")["scope"], "pool")
 
 
+class Limits(Project):
+    def test_limits_are_set_changed_repaired_and_imported(self):
+        ovm("vm create pattern --memory 64M --disk 8M --network shop")
+        ovm("vm set pattern --cpu-cap 20 --cpu-weight 64 --disk-iops 300")
+        ovm("template create pattern --name limited")
+        vm = dict(name="tame", interfaces=[], cpu_cap=50, disk_iops=0, disk_mib_per_second=40, interface_mbps=100)
+        self.refuse("plan", "`disk_iops` cannot be 5", vm=vm | dict(template="limited", disk_iops=5))
+
+        self.apply((1, 0, 0), vm=vm | dict(template="limited"))
+        before = read("vm show tame")
+        self.assertEqual(before["limits"], dict(cpuCap=50, cpuWeight=64, diskMiBPerSecond=40, interfaceMbps=100))
+
+        self.refuse("plan", "from 10 to", vm=vm | dict(disk_iops=5))
+        ovm("vm set tame --cpu-weight 32 --nic-rate 7")
+        self.apply((0, 1, 0), vm=vm | dict(cpu_cap=0, disk_iops=500))
+        after = read("vm show tame")
+        self.assertEqual(after["limits"], dict(cpuWeight=32, diskIOPS=500, diskMiBPerSecond=40, interfaceMbps=100))
+        self.assertEqual((after["status"], after["bootedAt"]), ("Running", before["bootedAt"]))
+
+        (self.folder / "terraform.tfstate").unlink()
+        self.tofu("import ovm_vm.it tame")
+        self.tofu("plan -detailed-exitcode")
+        self.assertEqual([self.state("vm")[name] for name in ("cpu_cap", "cpu_weight", "disk_iops")], [0, 32, 500])
+
+
 class Networks(Project):
     NET = "${ovm_network.it.name}"
 

@@ -19,6 +19,7 @@ options:
     description:
       - The text of a vm.cfg. It excludes I(template), I(memory), I(vcpus), I(disks), I(repository), I(networks), I(cpu) and I(devices).
       - The module fails if an existing machine has other settings. Change them with C(ovm vm edit).
+      - An option for a limit, such as I(cpu_cap), replaces that limit of the text. A limit that neither has keeps its value.
   memory: {type: str, description: "The memory, such as C(512M) or C(4G). A running machine can grow only up to its C(maxmem)."}
   vcpus: {type: int, description: The number of virtual CPUs. A running machine can grow only up to its C(maxvcpus).}
   disks:
@@ -74,6 +75,11 @@ options:
     type: list
     elements: str
     description: The names of all its PCI and USB devices. An empty list removes them. The machine must be off for a change.
+  cpu_cap: {type: int, description: "The limit for the time of all its CPUs together, in percent of one CPU. 0 removes it."}
+  cpu_weight: {type: int, description: Its share of busy CPUs. 0 gives it the usual 256. Only an administrator can set more.}
+  disk_iops: {type: int, description: "The limit for the reads of each disk per second, and also for the writes. 0 removes it."}
+  disk_rate: {type: int, description: "The limit for each disk, in MiB per second for each direction. 0 removes it."}
+  nic_rate: {type: int, description: "The limit for each interface, in megabits per second for each direction. 0 removes it."}
   delete_disks: {type: bool, default: false, description: "With C(absent), also delete the disks that were made with the machine."}
   force: {type: bool, default: false, description: "With C(absent), cut the power of a machine that is not off."}
 """
@@ -109,17 +115,32 @@ import json
 import re
 import tempfile
 from ipaddress import ip_address, ip_interface, ip_network
+from typing import NamedTuple
 
 from ansible_collections.ovm.pool.plugins.module_utils.client import Failure, MachineModule
 
+
+class Limit(NamedTuple):
+    api_key: str
+    configuration_key: str
+
+
+LIMITS: dict[str, Limit] = dict(
+    cpu_cap=Limit("cpuCap", "cap"),
+    cpu_weight=Limit("cpuWeight", "cpu_weight"),
+    disk_iops=Limit("diskIOPS", "disk_iops"),
+    disk_rate=Limit("diskMiBPerSecond", "disk_mib_per_second"),
+    nic_rate=Limit("interfaceMbps", "vif_mbit_per_second"),
+)
 DIGEST_TAGS = dict(user_data="ansible/user-data", network_config="ansible/network-config")
-SETTINGS = ("memory", "vcpus", "autostart", "protect", "preferred_servers", "cpu", "devices")
+SETTINGS = ("memory", "vcpus", "autostart", "protect", "preferred_servers", "cpu", "devices", *LIMITS)
 CLOUD_INIT = ("ssh_keys", "user", "hostname", "dns", "search_domains", *DIGEST_TAGS)
 CABLE = ("own_address", "unplugged", "vlans")
 TEXTS = dict(type="list", elements="str")
 OPTIONS = dict(
     {key: {} for key in ("template", "memory", "repository", "user", "hostname", "group")},
     **{key: TEXTS for key in ("disks", "networks", "addresses", "gateways", "firewall", "dns", "search_domains", "preferred_servers")},
+    **{key: dict(type="int") for key in LIMITS},
     state=dict(choices=["present", "absent"], default="present"),
     configuration=dict(no_log=True),
     user_data=dict(no_log=True),
@@ -150,6 +171,13 @@ def size(text):
     return f"{mebibytes(text)}M" if mebibytes(text) else text
 
 
+def limit_value(value: int) -> int:
+    """Ansible accepts `true` and `off` as numbers."""
+    if isinstance(value, bool):
+        raise ValueError("a limit is a whole number, or 0 for no limit")
+    return value
+
+
 def rule(text):
     """Returns one spelling for each firewall rule."""
     match = re.fullmatch(r"(tcp|udp):(\d+)(?:-(\d+))?(?::(.+))?", text)
@@ -174,6 +202,7 @@ def saved_text(key: str, text: str) -> str:
 def wishes(params):
     """Returns the given options in the spelling of `describe`."""
     spellings = dict(
+        dict.fromkeys(LIMITS, limit_value),
         memory=size,
         disks=lambda disks: [size(disk) for disk in disks],
         addresses=lambda texts: sorted(str(ip_interface(text) if "/" in text else ip_address(text)) for text in texts),
@@ -231,6 +260,7 @@ def describe(module, machine, wished):
         network_config=f"{guest.get('networkConfigBytes', 0)} secret bytes",
         search_domains=guest.get("searchDomains", []),
     )
+    present.update({key: machine.get("limits", {}).get(limit.api_key, 0) for key, limit in LIMITS.items()})
     # A wish without a prefix length accepts each length. A wish for one IP version accepts each address of the other one.
     fixed = {ip_interface(text).version: ip_interface(text) for text in first.get("addresses", [])}
     pairs = [(text, fixed.get(ip_interface(text).version)) for text in wished.get("addresses", [])]
@@ -283,7 +313,9 @@ def refuse_impossible(module, machine, present, wished):
         for had, interface in zip(old.get("vif", []), new.get("vif", [])):
             if "mac" in had:
                 interface.setdefault("mac", had["mac"])
-        keys = sorted(key for key in {*old, *new} - {"name", "warnings"} if old.get(key) != new.get(key))
+        # An option replaces a limit of the text. A limit that the task does not name keeps its value.
+        limits = {limit.configuration_key for key, limit in LIMITS.items() if key in wished or limit.configuration_key not in new}
+        keys = sorted(key for key in {*old, *new} - {"name", "warnings", *limits} if old.get(key) != new.get(key))
         if keys:
             raise Failure(
                 f"The vm.cfg of {module.name} differs from `configuration` in: {', '.join(keys)}. "
@@ -352,7 +384,7 @@ def update(module, machine, present, wished):
     if later_devices:
         new["devices"] = [device for device in present["devices"] if device in later_devices]
     if any(key in new for key in SETTINGS):
-        module.change("vm set", name, **setting_options(new))
+        module.change("vm set", name, **setting_options(new), **{key: new.get(key) for key in LIMITS})
     # The group decides which networks the machine may use. The firewall must be ready before a new interface.
     if "group" in new:
         module.change("vm set", name, group=new["group"])
@@ -427,7 +459,7 @@ def converge(module):
         if not module.check_mode:
             machine = module.client.read("vm show", module.name)
             store_digest(module, machine)
-            rest = {key: wished[key] for key in ("firewall", "tags", *CABLE) if key in wished}
+            rest = {key: wished[key] for key in ("firewall", "tags", *CABLE, *LIMITS) if key in wished}
             update(module, machine, describe(module, machine, rest), rest)
     return before, dict(wished, state="present")
 
