@@ -114,6 +114,7 @@ lives() {
 lives thin vg0/thin '/dev/vg0'
 lives fast /nfs/fast '/nfs/fast/disks /nfs/fast/.bin'
 lives slow /nfs/slow '/nfs/slow/disks /nfs/slow/.bin'
+step "slow: the file server has made the copies" 'in_dom0 "grep \" COPY: [1-9]\" /proc/self/mountstats"'
 
 step "a disk is copied from NFS to the thin pool" 'pool disk create old --size 40M --repository slow
   in_dom0 "echo moved | dd of=$(path old) bs=512 conv=sync,notrunc,fsync 2>/dev/null"
