@@ -14,6 +14,8 @@ package struct ExportedFile {
     private static let tries = 5
     /// Parts of this size that have only zeros become holes.
     private static let unit = 64 << 10
+    /// The disk gets so many bytes at once while the next ones arrive. Otherwise the sync at the end would write the whole file.
+    private static let stride: Int64 = 16 << 20
 
     private let volume: VolumeDocument
     private let path: String
@@ -89,6 +91,7 @@ package struct ExportedFile {
         into file: FileStream, at offset: inout Int64, _ hasher: SHA256Stream, _ progress: (Int64) -> Void
     ) async throws(ClientError) {
         let (_, connection) = try await client.query.open(request(from: offset))
+        var begun: Int64 = offset
         while offset < length {
             let piece: ByteBuffer?
             // A server may wait a minute for its storage.
@@ -103,6 +106,11 @@ package struct ExportedFile {
             }
             guard code == 0 else { throw Self.failure(draft, code) }
             offset += Int64(piece.readableBytes)
+            if offset - begun >= Self.stride {
+                // Linux begins to write these pages, and does not wait for them.
+                _ = posix_fadvise(file.descriptor, off_t(begun), off_t(offset - begun), POSIX_FADV_DONTNEED)
+                begun = offset
+            }
             progress(offset)
         }
     }
