@@ -7,8 +7,8 @@ usage: bench.py OVM [--peers] [--seconds 4] [--repeats 5] [--json FILE]
 Prints a table, and writes it as JSON with --json. The column "others" shows how many cores other programs used. If this is not near 0,
 measure again.
 """
-import argparse, concurrent.futures, functools, http.client, json, os, re, shutil, signal, ssl, statistics, subprocess, sys, tempfile
-import time, urllib.error, urllib.request
+import argparse, concurrent.futures, functools, http.client, itertools, json, os, re, shutil, signal, ssl, statistics, subprocess, sys
+import tempfile, time, urllib.error, urllib.request
 
 import ratios
 
@@ -85,6 +85,8 @@ class Pool(System):
         self.story = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
         pool = json.load(open(f"{self.folder}/pool.json"))
         self.token, self.servers = pool["token"], pool["servers"]
+        # The numbers for the names of `fill`.
+        self.numbers = itertools.count()
         self.context = ssl.create_default_context(cafile=self.servers[0]["data"] + "/certificates/authority.pem")
         self.context.check_hostname = False
         self.ask("POST", "/v1/vms", {"configuration": "name = 'bench'\nmemory = 64\n"})
@@ -186,7 +188,7 @@ def send_all(pool, requests):
 def fill(pool, total, **fields):
     """Creates machines until the pool has so many, with these further fields in each request. Returns the number of new ones."""
     present = pool.ask("GET", "/v1/pool")["machines"]["total"]
-    names = [f"{('web', 'db', 'app', 'build')[number % 4]}{number:05}" for number in range(total - present)]
+    names = [f"{('web', 'db', 'app', 'build')[number % 4]}{number:05}" for number in itertools.islice(pool.numbers, max(0, total - present))]
     send_all(pool, [("POST", "/v1/vms", {"configuration": f"name = '{name}'\nmemory = 64\n"} | fields) for name in names])
     return len(names)
 
