@@ -103,8 +103,13 @@ chaos: ## Kill, stop and cut off real agents and holders, then judge the history
 chaos bench-peers bench-xen:
 	@Tests/System/run_all.py --show $@
 
-bench: ## Measure the speed; `make bench-peers` compares with Incus and etcd, and `make bench-xen` with xl on Xen
-	@Tests/System/run_all.py --show instructions bench-pool bench-api bench-data bench-shared bench-changes
+bench: ## Run all benchmarks, and print the ten worst ratios (BEFORE=FOLDER: beside former results). `bench-peers` and `bench-xen` are parts
+	@rm -rf .build/bench
+	@status=0; \
+	  Tests/System/run_all.py --show instructions bench-features bench-pool bench-api bench-data bench-peers bench-xen bench-shared \
+	    bench-changes || status=$$?; \
+	  Tests/System/Benchmarks/ratios.py .build/bench $(if $(BEFORE),--before "$(BEFORE)"); \
+	  exit $$status
 
 instructions: release ## Count the instructions of typical operations, and fail for a rise of over 10 % (WRITE=1: store the counts)
 	@Deploy/install-packages.sh instructions

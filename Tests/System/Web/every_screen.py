@@ -34,8 +34,7 @@ ADDRESSES = {
     "ServerScreen": [f"servers/{SERVER}"],
     "NetworkScreen": [f"networks/{NETWORK}"],
 }
-# Counts the open requests, and lays out the parts that the browser would skip outside the window.
-PREPARE = """
+COUNT_REQUESTS = """
 const send = fetch;
 window.openRequests = 0;
 window.fetch = async (address, options) => {
@@ -49,6 +48,9 @@ window.fetch = async (address, options) => {
     window.openRequests -= 1;
   }
 };
+"""
+# Also lays out the parts that the browser would skip outside the window.
+PREPARE = COUNT_REQUESTS + """
 const sheet = new CSSStyleSheet();
 sheet.replaceSync("* { content-visibility: visible !important; transition: none !important; }");
 document.adoptedStyleSheets.push(sheet);
@@ -69,6 +71,11 @@ def addresses():
     imported = set(re.findall(r"\w+Screen\b", "".join(re.findall(r"import \{(.*?)\}", source, re.DOTALL))))
     assert imported == set(listed), f"ADDRESSES and all.js differ in {imported ^ set(listed)}"
     return [path for paths in listed.values() for path in paths] + ["vms?at=21"]
+
+
+def other_tabs(page):
+    tabs = page.locator("[role=tab][aria-selected=false]").evaluate_all("(tabs) => tabs.map((tab) => tab.id)")
+    return [tab.removeprefix("tab-") for tab in tabs]
 
 
 def pool_with_long_names(folder):
@@ -125,8 +132,8 @@ def visit(browser, address, state=None, servers=3):
             yield from show(path)
             if "?" in path:
                 continue
-            for tab in page.locator("[role=tab][aria-selected=false]").evaluate_all("(tabs) => tabs.map((tab) => tab.id)"):
-                yield from show(f"{path}?tab={tab.removeprefix('tab-')}")
+            for tab in other_tabs(page):
+                yield from show(f"{path}?tab={tab}")
     finally:
         context.close()
 
