@@ -3,6 +3,7 @@
 `site.time` runs a command and stores its time, and `site.run` only runs it. A request of `site.pool.ask` gives its operation a time.
 """
 import base64
+import contextlib
 import copy
 import hmac
 import http.server
@@ -13,6 +14,7 @@ import signal
 import threading
 import time
 import urllib.parse
+from pathlib import Path
 
 import bench
 from servers import run, wait
@@ -95,8 +97,8 @@ def overview(site):
          "pool authority show", "pool authority show --browser", "pool secrets ls", "pool reboot --dry-run", "pool update --dry-run",
          "server ls", "server show alpha", "server top --once", "server usage alpha", "server devices alpha",
          "server rename bravo renamed", "server rename renamed bravo", "server maintenance on alpha --evacuate --dry-run",
-         "vm ls", "vm ls -o json", "vm ls 'web*'", "vm top --once", "vm usage web01", "vm diagnose web01", "task ls", "event ls",
-         "event ls --text subject", "/healthz", "/readyz", "/openapi.json")
+         "vm ls", "vm ls -o json", "vm ls --status running", "vm top --once", "vm usage web01", "vm diagnose web01", "task ls",
+         "event ls", "event ls --text subject", "/healthz", "/readyz", "/openapi.json")
     # Status 1 says that a machine would stay off.
     site.time("pool rehearse --power-off alpha", statuses=(0, 1))
 
@@ -279,13 +281,21 @@ def members(site):
     each(site, "pool authority rotate", "server delete delta", "pool secrets dismiss")
 
 
+def power_off(server):
+    """Kills its agent, its holder and its host. The namespace of the benchmark has no foreign processes."""
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            if server["data"] in (process / "cmdline").read_text().split("\0"):
+                os.kill(int(process.name), signal.SIGKILL)
+
+
 def failures(site):
     site.run("vm set subject --preferred charlie")
     site.run("vm start subject")
     site.run("vm set subject --preferred alpha,charlie")
     site.time("server fence charlie --yes charlie")
     wait("three servers", lambda: site.pool.ask("GET", "/v1/pool")["servers"]["reachable"] == 3)
-    os.kill(site.pool.servers.pop(1)["pid"], signal.SIGKILL)
+    power_off(site.pool.servers.pop(1))
     # The pool refuses this in the first seconds. Only the command that succeeds gets a time.
     wait("the loss of bravo", lambda: site.time("server declare-dead bravo --yes bravo"))
 
