@@ -1,6 +1,7 @@
 import AgentPorts
 import Foundation
 import PoolModel
+import Synchronization
 import Testing
 
 @testable import BackupStore
