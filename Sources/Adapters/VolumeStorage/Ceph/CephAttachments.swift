@@ -13,7 +13,7 @@ final class CephAttachments: Sendable {
         links = "\(settings.devices)/ovm/\(location)"
         isSimulated = settings.simulatesCephDevices
         if settings.simulatesCephDevices {
-            devices = SimulatedCephDevices(folder: "\(settings.runFolder)/\(CephConnection.fileName(of: location)).devices")
+            devices = SimulatedCephDevices(runFolder: settings.runFolder, location: location)
         } else {
             devices = KernelCephDevices(location: location, system: settings.system)
         }

@@ -3,8 +3,11 @@ import SystemBasics
 
 /// FUSE exports of `qemu-storage-daemon`, for simulated hosts and tests. They share one kernel, which may have no RBD.
 struct SimulatedCephDevices: CephDevices {
+    let runFolder: String
+    let location: String
+
     /// It has a mount point, a pid file and a record for each device.
-    let folder: String
+    private var folder: String { "\(runFolder)/\(CephConnection.fileName(of: location)).devices" }
 
     func list() throws(StorageStop) -> [CephDevice] {
         guard let records = try OpenFolder.open(folder) else { return [] }
@@ -19,6 +22,7 @@ struct SimulatedCephDevices: CephDevices {
     }
 
     func attach(_ name: String, id: String, _ client: CephClient) throws(StorageStop) {
+        _ = try OpenFolder.local(runFolder)
         let records = try OpenFolder.local(folder)
         let token = String(UInt64.random(in: .min ... .max), radix: 16)
         let path = try records.make(token).path
