@@ -5,6 +5,7 @@
 #   limits.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 program=$(realpath "${1:?PROGRAM}")
 servers="1 2"
+export SLOWDOWN=${SLOWDOWN:-3} DOM0_MEMORY=${DOM0_MEMORY:-512}
 . "$(dirname "$0")/agent-steps.sh"
 
 # at_guest COMMANDS: runs commands in the Domain-0 that has the guest.
