@@ -29,8 +29,10 @@ needs "the server boots" './boot.sh up 1; free_clocks'
 needs "the program is copied to the server" './run-binary.sh --copy-only 1 "$program"'
 needs "a pool is created" found
 needs "the agent starts" 'start_agent; pool pool status | grep -q "1 of 1 reachable"'
-needs "a guest writes to its disk" 'in_dom0 "truncate -s 16M /disk/slow.img"
-  machine slow pvh disk=xvda "disk = [\"/disk/slow.img,raw,xvda,w\"]"; starts slow'
+# A step freezes the guest's storage. The agent's data directory must not be on that file system.
+needs "a guest writes to its disk" 'in_dom0 "truncate -s 320M /disk/own.fs; modprobe xfs; mkfs.xfs -q /disk/own.fs; mkdir /disk/own
+    mount -o loop /disk/own.fs /disk/own; truncate -s 16M /disk/own/slow.img"
+  machine slow pvh disk=xvda "disk = [\"/disk/own/slow.img,raw,xvda,w\"]"; starts slow'
 
 step "only the guest's memory is not measured" 'only_memory() {
     pool vm diagnose slow | grep "^Not measured" > "$work/gaps" && ! grep -v "use of memory" "$work/gaps"; }
@@ -39,8 +41,8 @@ step "only the guest's memory is not measured" 'only_memory() {
 step "a guest without free memory" 'data=/local/domain/$(domain slow)/data
   in_dom0 "xenstore-write $data/meminfo_total 100000 $data/meminfo_free 1000"; names slow guest-memory
   in_dom0 "xenstore-rm $data/meminfo_total"'
-step "storage that hangs" 'in_dom0 "fsfreeze --freeze /disk"; status=0; names slow disk-stalled || status=$?
-  in_dom0 "fsfreeze --unfreeze /disk"; [ $status = 0 ]'
+step "storage that hangs" 'in_dom0 "fsfreeze --freeze /disk/own"; status=0; names slow disk-stalled || status=$?
+  in_dom0 "fsfreeze --unfreeze /disk/own"; [ $status = 0 ]'
 step "one busy CPU of two" 'machine pair pvh; pool vm set pair --vcpus 2; starts pair; spin pair
   names pair one-cpu-busy; pool vm stop pair --force'
 step "a busy guest" 'spin slow; names slow cpus-busy'
